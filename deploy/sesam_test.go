@@ -37,7 +37,7 @@ func TestServerBehindLostRoutes(t *testing.T) {
 	leader.mustRun(`echo sesam | bcm server add sesam-1 --address sesam-1 --user Administrator \
 	--password-file - --yes
 bcm server entrances sesam-1 --passthrough
-bcm server mode sesam-1 managed --yes
+bcm server mode sesam-1 managed
 bcm user create nina --group Operators --password-file password`)
 
 	const (

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"bcm/fsm/table"
 )
@@ -80,6 +81,20 @@ type MovedTask struct {
 
 	UsualBytes   int64  `cbor:"usual,omitempty" since:"16"` // of its full backups so far; 0 accepts any size
 	SmallSaveset string `cbor:"small,omitempty" since:"16"` // a first backup that waits for a person
+
+	// Starts has what the new server must show before the old task stops. It is emptied then.
+	Starts []TaskStart `cbor:"starts,omitempty" since:"17"`
+
+	// As in [DefinedObject]:
+	StartsOutside bool          `cbor:"starts_outside,omitempty" since:"17"`
+	Interval      time.Duration `cbor:"interval,omitempty"       since:"17"`
+}
+
+// TaskStart says when a server starts a task at one level.
+type TaskStart struct {
+	Level    Level  `cbor:"level,omitempty"`
+	Schedule string `cbor:"schedule"` // its name on the old server
+	Times    []byte `cbor:"times"`    // JSON: the members of the schedule that decide when it is due
 }
 
 // IsPlausible reports whether the first backup on the new server has a size that lets the old task stop. A much

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"bcm/fsm/table"
@@ -83,6 +84,31 @@ func (c *Chain) After(earlier *Chain) *Chain {
 	}
 
 	return &next
+}
+
+// WithoutReplaced returns an earlier chain without the backups whose copies have taken their place in a later one. A
+// copy has a slightly different time, so its original would look like a gap. Both may be nil.
+func (c *Chain) WithoutReplaced(later *Chain) *Chain {
+	if c == nil || later == nil || len(c.Needs) == 0 {
+		return c
+	}
+
+	rest := *c
+	gone := Without(append(slices.Clone(c.Needs), c.MissingAt), append(slices.Clone(later.Needs), 0))
+	for _, at := range Without(later.Needs, c.Needs) {
+		if at > c.Needs[len(c.Needs)-1] || len(gone) == 0 {
+			break
+		}
+
+		byDistance := func(a, b table.Time) int { return cmp.Compare(a.Sub(at).Abs(), b.Sub(at).Abs()) }
+		nearest := slices.MinFunc(gone, byDistance)
+		gone, rest.Needs = Without(gone, []table.Time{nearest}), Without(rest.Needs, []table.Time{nearest})
+		if nearest == c.MissingAt {
+			rest.MissingAt = 0
+		}
+	}
+
+	return &rest
 }
 
 // Set replaces the runs of a level.

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"time"
 
 	"bcm/fsm/table"
 )
@@ -32,6 +33,10 @@ type DefinedObject struct {
 	// Of a task:
 	UsualBytes int64    `cbor:"usual,omitempty"      since:"16"` // see [FullRun.Usual]
 	CopyPools  []string `cbor:"copy_pools,omitempty" since:"16"` // to which its server copies its backups
+
+	// Of a task that has recent successes but no event:
+	StartsOutside bool          `cbor:"starts_outside,omitempty" since:"17"`
+	Interval      time.Duration `cbor:"interval,omitempty"       since:"17"` // see [RunSummary.Interval]
 }
 
 // DefinedEntry is an entry of an access list. In a job, an entry without permissions removes that of its subject.

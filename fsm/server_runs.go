@@ -12,6 +12,9 @@ import (
 // MaxResultsAge is the age at which the last read of a server's results is no evidence any more.
 const MaxResultsAge = 2 * time.Hour
 
+// RecentSuccess is for how long a success shows that something starts a task. It covers monthly backups.
+const RecentSuccess = 35 * Day
+
 // RunSummary is what the results of a server say about one task. Subtasks, copies and deleted savesets don't count.
 // The time of an ended run is that of its end.
 type RunSummary struct {
@@ -27,6 +30,10 @@ type RunSummary struct {
 	Months  []MonthRuns `cbor:"months,omitempty" since:"15"` // the last two that have runs
 
 	Chain *Chain `cbor:"chain,omitempty" since:"16"` // nil if an older node has read the results
+
+	// Interval is the usual time between the successes of a task without events, or 0. Programs such as Oracle's RMAN
+	// start their tasks themselves.
+	Interval time.Duration `cbor:"interval,omitempty" since:"17"`
 }
 
 // RunFailure is the newest run that has failed, or ended in an unknown state, unless a success has followed.

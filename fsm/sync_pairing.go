@@ -41,6 +41,10 @@ type Pairing struct {
 	OwnPassword bool   `cbor:"own_password,omitempty" since:"16"` // from before the pairing
 	BeforeEdit  *Facts `cbor:"before_edit,omitempty"  since:"16"` // until the cluster has dealt with the edit
 
+	// Groupless says that the cluster has disabled it only because it would have no group. The next group enables it.
+	Groupless     bool `cbor:"groupless,omitempty"      since:"17"`
+	DoubtDisabled bool `cbor:"doubt_disabled,omitempty" since:"17"` // the upgrade did, and nobody has seen that yet
+
 	// Of a group. Without OwnRoles, they follow from the group's rights.
 	OwnRoles bool     `cbor:"own_roles,omitempty"`
 	Roles    []string `cbor:"roles,omitempty"`
@@ -75,7 +79,7 @@ var PairingSchema = table.Define(table.Schema[Pairing]{
 		table.ByEach("object", func(l *Pairing, emit func(string)) { emit(string(l.Kind) + "/" + l.Object) }),
 		table.ByEach("seen", func(l *Pairing, emit func(string)) { emit(pairingID(l.Server, l.Kind, l.Seen.Name)) }),
 		table.ByText("doubted", func(l *Pairing) *string { return &l.Server }, func(l *Pairing) bool {
-			return l.DoubtPassword || l.DoubtRights
+			return l.DoubtPassword || l.DoubtRights || l.DoubtDisabled
 		}),
 	},
 	Intern: func(l *Pairing, p *table.Interner) { p.Text(&l.Server, (*string)(&l.Kind), &l.Object) },

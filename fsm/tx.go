@@ -30,6 +30,7 @@ type Tx struct {
 	Cleanup         Status          // for the audit row: the result of a task's --post command
 	GrantedAuditRow *Event          // audit row of an approved change, in the name of its author
 	ExtraAuditRows  []extraAuditRow // further audit rows, for other objects
+	NeedsAuditRow   bool            // although the command usually has none
 }
 
 // extraAuditRow is a further audit row of an entry, for one of several objects.
@@ -104,7 +105,7 @@ func (tx *Tx) Rollback() {
 	tx.Object = ObjectRef{}
 	tx.Detail = ""
 	tx.Mentions, tx.Cleanup = nil, ""
-	tx.ExtraAuditRows = nil
+	tx.ExtraAuditRows, tx.NeedsAuditRow = nil, false
 }
 
 // AuthorUser returns the author if it is a user, nil if it is a node, a plan or the system.

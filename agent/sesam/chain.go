@@ -84,7 +84,7 @@ func (b *chainBuilder) extend(r run) {
 		return
 	case fsm.Full:
 		b.full, b.sinceFull = r, 0
-		b.fullTimes[r.full.Saveset] = r.at
+		b.fullTimes[r.saveset] = r.at
 	case fsm.Differential:
 		b.sinceFull = r.expiresAt
 	default:
@@ -93,6 +93,9 @@ func (b *chainBuilder) extend(r run) {
 
 	b.StartAt = b.full.at
 	b.ExpiresAt = b.pools.expiryOf(b.full)
+	if b.full.expiresAt == 0 && b.full.at != 0 { // a server keeps a full backup for as long as others build on it
+		b.ExpiresAt = max(b.ExpiresAt, b.pools.expiryOf(r))
+	}
 	if b.ExpiresAt != 0 {
 		b.ExpiresAt = table.Earliest(b.ExpiresAt, b.sinceFull)
 	}

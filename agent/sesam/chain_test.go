@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/table"
@@ -18,7 +19,7 @@ func chainOf(words string) *fsm.Chain {
 
 	for i, word := range strings.Fields(words) {
 		r := run{at: table.Time(i + 1), status: fsm.Succeeded, level: levels[strings.Trim(word, "x!?")]}
-		r.full.Saveset = strconv.Itoa(i + 1)
+		r.saveset = strconv.Itoa(i + 1)
 		_, r.copyOf, _ = strings.Cut(word, ">")
 		if status, ok := states[word[0]]; ok {
 			r.status = status
@@ -75,6 +76,77 @@ func TestFailedCopies(t *testing.T) {
 	} {
 		if got := chainOf(runs).Copies[0].Failure.Status; got != want {
 			t.Errorf("%s: got %q, want %q", runs, got, want)
+		}
+	}
+}
+
+func TestCopyStandsForItsOriginal(t *testing.T) {
+	const fullID, incrementalID = "SF20260301220000000@a", "SI20260302220000000@b"
+
+	day := func(n int) table.Time { return table.At(time.Date(2026, 3, n, 23, 0, 0, 0, time.UTC)) }
+	good := func(id string, level fsm.Level, n int) run {
+		return run{
+			saveset: id,
+			at:      day(n),
+			status:  fsm.Succeeded,
+			level:   level,
+			pool:    "DISK",
+		}
+	}
+	onTape := func(id string, status fsm.Status) run {
+		r := good("copy of "+id, "", 9)
+		r.copyOf, r.status = id, status
+		return r
+	}
+
+	full, incremental := good(fullID, fsm.Full, 1), good(incrementalID, fsm.Incremental, 2)
+	newest := good("c", fsm.Incremental, 20)
+	read := func(runs ...run) *fsm.RunSummary {
+		all, _ := summarise(&fsm.ServerAccess{Zone: &fsm.Zone{}}, []fsm.Observed{{Name: "t"}}, nil,
+			poolRetentions{"DISK": 14 * fsm.Day}, time.UTC, map[string][]run{"t": runs})
+		return all["t"]
+	}
+
+	before := read(full, incremental, newest).Chain
+	if want := newest.at.Add(14 * fsm.Day); before.ExpiresAt != want {
+		t.Errorf("the chain expires at %s, want that of its newest backup, %s", before.ExpiresAt, want)
+	}
+
+	after := read(onTape(fullID, fsm.Succeeded), onTape(incrementalID, fsm.Succeeded), newest).Chain
+	after = after.After(before.WithoutReplaced(after))
+	if after.StartAt != day(1).Add(-time.Hour) || after.MissingAt != 0 {
+		t.Errorf("got %+v after a migration, want a whole chain from the first day", after)
+	}
+
+	withGap := read(onTape(fullID, fsm.Succeeded), newest).Chain
+	if got := withGap.After(before.WithoutReplaced(withGap)).MissingAt; got != incremental.at {
+		t.Errorf("got a gap at %s, want that of the backup without a copy", got)
+	}
+	if got := read(onTape(fullID, fsm.Failed), newest).Chain; got.StartAt != 0 {
+		t.Errorf("a failed copy stands for its original: %+v", got)
+	}
+	if got := read(onTape(fullID, fsm.Succeeded)).GoodAt; got > day(1) {
+		t.Errorf("the newest backup is from %s, the time of its copy", got)
+	}
+}
+
+func TestUsualInterval(t *testing.T) {
+	for hours, want := range map[string]time.Duration{
+		"0 1 2 3":                             0,
+		"0 24 48":                             fsm.Day,
+		"0 1 24 25 48 49":                     23 * time.Hour,
+		"0 24 48 300 324":                     fsm.Day,     // an outage
+		"0 24 96 120 144 168 192 264 288 312": 3 * fsm.Day, // weekends
+		"0 744 1416 2160":                     28 * fsm.Day,
+	} {
+		var runs []run
+		for word := range strings.FieldsSeq(hours) {
+			n, _ := strconv.Atoi(word)
+			runs = append(runs, run{at: table.Time(fsm.Day).Add(time.Duration(n) * time.Hour), status: fsm.Succeeded})
+		}
+
+		if got := usualInterval(runs); got != want {
+			t.Errorf("%s: got %s, want %s", hours, got, want)
 		}
 	}
 }

@@ -183,8 +183,8 @@ func (c *changer) find(ctx context.Context, o *fsm.DefinedObject) (rest.Object, 
 func findEvent(events map[string]rest.Object, o *fsm.DefinedObject) rest.Object {
 	wanted := sesamdoc.Parse(o.Doc)
 	for id, e := range events {
-		if e.Name("object") == o.Parent && (id == o.Remote || o.Do == fsm.CreateStep &&
-			len(e.Lacks(o.Kind, wanted)) == 0) {
+		isOfTask := e.Name("object") == o.Parent && e.MayNameTask()
+		if isOfTask && (id == o.Remote || o.Do == fsm.CreateStep && len(e.Lacks(o.Kind, wanted)) == 0) {
 			return e
 		}
 	}
@@ -248,6 +248,7 @@ func (c *changer) create(ctx context.Context, o *fsm.DefinedObject, wanted rest.
 		body["name"] = path.Base(o.Name)
 	case fsm.ServerEvent:
 		body["name"], body["object"] = o.Parent, o.Parent
+		body["grpFlag"] = false
 	case fsm.ServerTask:
 		body["client"] = o.Parent
 		groups, err := c.list(ctx, taskGroupKind)
@@ -268,19 +269,26 @@ func (c *changer) create(ctx context.Context, o *fsm.DefinedObject, wanted rest.
 	return c.readBack(ctx, resource, cmp.Or(key, fmt.Sprint(body[keyMember(resource)])))
 }
 
-// update sends only the members that differ.
+// update changes the members that differ. It is unknown whether a server keeps those that a request leaves out.
 func (c *changer) update(ctx context.Context, kind fsm.RemoteKind, row, wanted rest.Object) (rest.Object, error) {
 	resource := resourceByKind[kind]
-	body := rest.Object{keyMember(resource): row[keyMember(resource)]}
+	changes, others := rest.Object{}, maps.Clone(row)
 	for _, member := range differences(kind, row, wanted) {
-		body[member] = wanted[member]
+		changes[member] = wanted[member]
+		delete(others, member)
 	}
 
-	if _, err := sendObject(ctx, c.Client, resource, "update", body); err != nil {
+	if err := sendUpdate(ctx, c.Client, resource, row, c.client, changes); err != nil {
 		return nil, err
 	}
 
-	return c.readBack(ctx, resource, row.Text(keyMember(resource)))
+	updated, err := c.readBack(ctx, resource, row.Text(keyMember(resource)))
+	if lost := updated.Lacks(kind, others); err == nil && len(lost) > 0 {
+		return nil, fmt.Errorf("the server has also changed its %s; correct that on the server",
+			strings.Join(lost, ", "))
+	}
+
+	return updated, err
 }
 
 var errNotStored = errors.New("the server has accepted it, but doesn't show it")
@@ -302,6 +310,9 @@ func (c *changer) confirm(o *fsm.DefinedObject, row, wanted rest.Object) error {
 		c.client = row
 	case o.Kind == fsm.ServerEvent:
 		key = row.Text("id")
+		if !row.MayNameTask() {
+			wrong = append(wrong, "grpFlag")
+		}
 	case o.Kind != fsm.ServerTask:
 	case !c.owns(row):
 		wrong = append(wrong, "client")

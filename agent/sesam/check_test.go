@@ -19,6 +19,7 @@ import (
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
 	"bcm/fsm/sesamcheck"
+	"bcm/internal/test/sesamsim/contract"
 	"bcm/internal/test/testenv"
 )
 
@@ -40,10 +41,26 @@ func (s *server) newClient() *rest.Client {
 	return rest.NewClient(access, nil)
 }
 
+// listedOnly fails a test whose request is neither proven nor a known guess.
+type listedOnly struct {
+	t    testing.TB
+	next http.RoundTripper
+}
+
+func (l listedOnly) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := contract.CheckRequest(r); err != nil {
+		l.t.Error(err)
+	}
+	return l.next.RoundTrip(r)
+}
+
 func (s *server) check(o sesam.CheckOptions) sesamcheck.ServerCheck {
 	s.t.Helper()
 	o.Progress = func(fsm.Progress) {}
-	return sesam.Check(s.t.Context(), s.newClient(), o)
+	c := s.newClient()
+	c.HTTP.Transport = listedOnly{s.t, c.HTTP.Transport}
+
+	return sesam.Check(s.t.Context(), c, o)
 }
 
 // steer sends a request to the simulator's controls, and returns the response.
@@ -281,6 +298,7 @@ func TestCheckNamesLeftoverThatIsNotFound(t *testing.T) {
 func TestCheckSparesListOfDeletedClient(t *testing.T) {
 	s := startIdleServer(t)
 	s.steer(http.MethodPost, "api/acls/create", `{"object":"4","origin":"Clients"}`)
+	s.steer(http.MethodPut, "lacks", `{"calls":[{"paths":["clients/create"],"ignore":["id"]}]}`)
 	before := s.storedData()
 
 	got := lines(s.check(sesam.CheckOptions{Write: true}))

@@ -85,7 +85,7 @@ func (k *checker) checkReferences(context.Context) finding {
 	}
 
 	refer(fsm.ServerTask, slices.Collect(maps.Keys(k.state.events.groups))...)
-	for object := range k.state.events.byObject {
+	for object := range k.state.events.ofTask {
 		if !k.taskGroups[object] {
 			refer(fsm.ServerTask, object)
 		}
@@ -108,7 +108,7 @@ func (k *checker) checkMembers(context.Context) finding {
 	}
 
 	var groups tally
-	for object := range k.state.events.byObject {
+	for object := range k.state.events.ofGroup {
 		if k.taskGroups[object] {
 			groups.count(filled[object])
 		}
@@ -119,10 +119,8 @@ func (k *checker) checkMembers(context.Context) finding {
 
 func (k *checker) checkEventPools(context.Context) finding {
 	var all tally
-	for _, ofObject := range k.state.events.byObject {
-		for _, e := range ofObject {
-			all.count(e.level != "" && e.pool != "")
-		}
+	for _, e := range k.state.events.all {
+		all.count(e.level != "" && e.pool != "")
 	}
 
 	return all.judge(needMost, "events", "have a level and a pool")

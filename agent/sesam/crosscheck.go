@@ -37,12 +37,12 @@ func (w *watch) doubtShortList(ctx context.Context, l list, before []fsm.Observe
 func (w *watch) lacksStartedTasks(ctx context.Context) bool {
 	s, fresh := w.state, newServerState()
 	listed := indexByID(s, fsm.ServerTask)
-	if s.events.byObject != nil && !s.events.startsOthers(listed) {
+	if s.events.ofTask != nil && !s.events.startsOthers(listed) {
 		return false
 	}
 
 	if fresh.read(ctx, w.Client, listOf(fsm.ServerEvent)) != nil {
-		return s.events.byObject != nil
+		return s.events.ofTask != nil
 	}
 
 	return fresh.events.startsOthers(listed)
@@ -68,7 +68,7 @@ func (w *watch) hasUnlistedTask(ctx context.Context, before []fsm.Observed) bool
 
 func (e *events) startsOthers(listed namesByID) bool {
 	started := slices.Collect(maps.Keys(e.groups))
-	for object := range e.byObject {
+	for object := range e.ofTask {
 		if !e.isGroup[object] {
 			started = append(started, object)
 		}

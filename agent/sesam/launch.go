@@ -71,15 +71,8 @@ func startBackup(ctx context.Context, c *rest.Client, l *fsm.Launch) (*startedBa
 		return nil, fmt.Errorf("the task was not started, because its media pool is unknown: %w", err)
 	}
 
-	request := map[string]any{"taskName": l.Task, "backupLevel": sesamdoc.Levels[l.Level]}
-	if pool != "" {
-		request["mediaPoolName"] = pool
-	}
-
+	request := map[string]any{"taskName": l.Task, "backupLevel": sesamdoc.Levels[l.Level], "mediaPoolName": pool}
 	answer, err := c.Post(ctx, rest.PathV2+"backups/start", []any{request})
-	if err != nil && pool == "" {
-		err = fmt.Errorf("%w; if the task needs a media pool, give it an event on the server", err)
-	}
 	if err != nil && !errors.Is(err, rest.ErrUnreachable) {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func TestFollowEnds(t *testing.T) {
 				}}
 				client := server.client()
 
-				backup, err := startBackup(t.Context(), client, &fsm.Launch{Task: "mail", Level: fsm.Full})
+				backup, err := startBackup(t.Context(), client, &fsm.Launch{Task: "mail", Level: fsm.Full, Pool: "P"})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -10,6 +10,7 @@ import (
 
 	"bcm/agent/sesam/rest"
 	"bcm/fsm"
+	"bcm/fsm/calendar"
 	"bcm/fsm/table"
 	"bcm/internal/panics"
 )
@@ -143,7 +144,12 @@ func (w *watch) takeResults(read *resultsRead, order *fsm.ServerAccess) {
 
 	r.readAt = read.begun
 	pools := retentionsOf(s.objectsOf(fsm.ServerPool))
-	s.summaries, r.months = summarise(order, tasks, indexByID(s, fsm.ServerClient), pools, read.runs)
+	zone, err := calendar.ZoneNamed(s.zone)
+	if err != nil {
+		zone = time.UTC
+	}
+
+	s.summaries, r.months = summarise(order, tasks, indexByID(s, fsm.ServerClient), pools, zone, read.runs)
 
 	// A task's state may be newer than the results, or these may be cut short. The worse of the two counts.
 	for i := range tasks {

@@ -3,6 +3,7 @@ package sesam
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,7 +16,7 @@ import (
 )
 
 // poolFor returns the media pool for a start, which decides how long the backup is kept. Of several pools that the
-// task uses, it takes the one that keeps backups longest. It returns "" if the server has to choose.
+// task uses, it takes the one that keeps backups longest.
 func poolFor(ctx context.Context, c *rest.Client, l *fsm.Launch, results map[string]rest.Object) (string, error) {
 	if l.Pool != "" {
 		return l.Pool, nil
@@ -49,7 +50,7 @@ func poolFor(ctx context.Context, c *rest.Client, l *fsm.Launch, results map[str
 		return slices.Collect(maps.Keys(days))[0], nil
 	}
 
-	return "", eventsErr
+	return "", cmp.Or(eventsErr, errors.New("give the task an event with a media pool"))
 }
 
 // poolsOfLevel returns the pools of the events with a level, or else those of all events.

@@ -123,10 +123,10 @@ func timeOf(o rest.Object, member string) table.Time {
 }
 
 func runOf(o rest.Object) run {
-	r := run{at: timeOf(o, "startTime"), status: statusOf(o)}
+	r := run{saveset: savesetOf(o), at: timeOf(o, "startTime"), status: statusOf(o)}
 	r.client, r.clientID = o.Name("client"), clientIDOf(o)
 	r.level, r.pool = sesamdoc.LevelOf(o.Level()), o.Name("mediaPool")
-	r.expiresAt = expiryOf(o)
+	r.expiresAt, r.isScheduled = expiryOf(o), o.Name("schedule") != ""
 	if !isSubtask(o) {
 		r.copyOf = o.Name("copyFrom")
 	}

@@ -12,6 +12,7 @@ import (
 
 // run has the parts of a result that decide how well its task protects.
 type run struct {
+	saveset          string
 	at               table.Time // its end, or else its start
 	client, clientID string     // as far as the result names them
 	status           fsm.Status
@@ -22,7 +23,11 @@ type run struct {
 	pool      string
 	expiresAt table.Time // 0 if the result doesn't say
 	copyOf    string     // the saveset that it copies to another pool
+
+	isScheduled bool // the result names a schedule
 }
+
+func (r *run) isDeleted() bool { return r.status == fsm.Deleted }
 
 // isOf is false for a run from before its task got its client. A renamed client keeps its id, and a namesake has
 // another one. id is "" if the client is not listed.
@@ -55,6 +60,7 @@ func summarise(
 	tasks []fsm.Observed,
 	clients namesByID,
 	pools poolRetentions,
+	zone *time.Location,
 	runs map[string][]run,
 ) (summaries map[string]*fsm.RunSummary, months []fsm.ClientMonth) {
 	s := summariser{order, table.At(time.Now()), make(map[clientMonth][]fsm.DayFigures)}
@@ -67,21 +73,25 @@ func summarise(
 
 	for i := range tasks {
 		task, sum := &tasks[i], &fsm.RunSummary{}
-		slices.SortStableFunc(runs[task.Name], func(a, b run) int { return cmp.Compare(a.at, b.at) })
-		chain := newChainBuilder(pools, s.now)
+		isOfOther := func(r run) bool { return !r.isOf(task.Parent, clientIDs[task.Parent]) }
+		own := withStandIns(slices.DeleteFunc(runs[task.Name], isOfOther), pools, zone)
+		slices.SortStableFunc(own, func(a, b run) int { return cmp.Compare(a.at, b.at) })
 
-		for _, r := range runs[task.Name] {
-			switch {
-			case !r.isOf(task.Parent, clientIDs[task.Parent]):
-			case r.copyOf != "":
+		chain := newChainBuilder(pools, s.now)
+		for _, r := range own {
+			if r.copyOf != "" {
 				chain.addCopy(r)
-			default:
+			} else {
 				s.add(task, sum, r)
 				chain.add(r)
 			}
 		}
 
 		sum.Chain = new(chain.Chain)
+		if len(task.Schedules) == 0 {
+			sum.Interval = usualInterval(own)
+		}
+
 		summaries[task.Name] = sum
 	}
 

@@ -16,7 +16,9 @@ import (
 
 // events says what starts the tasks of a server.
 type events struct {
-	byObject   map[string][]event  // by the name of a task or a task group
+	all        []event             // the enabled ones
+	ofTask     map[string][]event  // by name
+	ofGroup    map[string][]event  // by name; a task group may be called like a task
 	groups     map[string][]string // by task, as the groups list their members
 	namedGroup map[string]string   // by task, as some servers show it with the task
 	isGroup    map[string]bool
@@ -25,12 +27,23 @@ type events struct {
 // event binds a task or a task group to a schedule.
 type event struct{ schedule, level, pool string }
 
+func (e *events) add(o rest.Object) {
+	name, start := o.Name("object"), event{o.Name("scheduleName"), o.Level(), o.Name("mediaPool")}
+	e.all = append(e.all, start)
+	if o.MayNameTask() {
+		e.ofTask[name] = append(e.ofTask[name], start)
+	}
+	if o.MayNameGroup() {
+		e.ofGroup[name] = append(e.ofGroup[name], start)
+	}
+}
+
 // of returns the enabled events of a task and of its groups.
 func (e *events) of(task string) []event {
-	all := slices.Concat(e.byObject[task], e.byObject[e.namedGroup[task]])
+	all := slices.Concat(e.ofTask[task], e.ofGroup[e.namedGroup[task]])
 	for _, group := range e.groups[task] {
 		if group != e.namedGroup[task] {
-			all = append(all, e.byObject[group]...)
+			all = append(all, e.ofGroup[group]...)
 		}
 	}
 
@@ -124,7 +137,15 @@ func (s *serverState) seemsNew(clients namesByID) bool {
 // readEvents reads the events, and the members of the task groups that have some.
 func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Observed, error) {
 	s.unpack(fsm.ServerTask)
-	e := events{make(map[string][]event), make(map[string][]string), s.events.namedGroup, make(map[string]bool)}
+	e := events{
+		ofTask:     make(map[string][]event),
+		ofGroup:    make(map[string][]event),
+		groups:     make(map[string][]string),
+		namedGroup: s.events.namedGroup,
+		isGroup:    make(map[string]bool),
+	}
+
+	mayBeOfGroup := make(map[string]bool) // by id
 	meter := rest.MeterOf(ctx)
 	skipped, scheduled := meter.Skipped, false
 
@@ -133,17 +154,17 @@ func readEvents(ctx context.Context, c *rest.Client, s *serverState) ([]fsm.Obse
 		scheduled = scheduled || named
 		one := observedEvent(o, o.Name("object"), o.Name("object"))
 		if one.Facts.Enabled && !o.Bool("suppress", false) { // a guess for the mark of blocking events
-			start := event{o.Name("scheduleName"), o.Level(), o.Name("mediaPool")}
-			e.byObject[one.Parent] = append(e.byObject[one.Parent], start)
+			e.add(o)
 		}
 
+		mayBeOfGroup[one.Remote] = o.MayNameGroup()
 		return one
 	})
-	if err == nil && len(e.byObject) > 0 && !scheduled {
+	if err == nil && len(e.all) > 0 && !scheduled {
 		err = fmt.Errorf("%w: no event names its schedule", errNotUnderstood)
 	}
 	if err == nil && len(all) > 0 {
-		err = e.readGroups(ctx, c, all)
+		err = e.readGroups(ctx, c, all, mayBeOfGroup)
 	}
 	if err != nil || meter.Skipped > skipped {
 		return nil, err
@@ -176,7 +197,9 @@ func readCommandEvents(ctx context.Context, c *rest.Client, s *serverState) ([]f
 }
 
 // readGroups reads the members of the groups that have events, and disables the events of disabled groups.
-func (e *events) readGroups(ctx context.Context, c *rest.Client, all []fsm.Observed) error {
+func (e *events) readGroups(
+	ctx context.Context, c *rest.Client, all []fsm.Observed, mayBeOfGroup map[string]bool,
+) error {
 	named := func(o rest.Object) fsm.Observed {
 		return fsm.Observed{Name: o.Text("name"), Facts: fsm.Facts{Enabled: o.Bool("exec", true)}}
 	}
@@ -189,12 +212,12 @@ func (e *events) readGroups(ctx context.Context, c *rest.Client, all []fsm.Obser
 	for _, g := range groups {
 		e.isGroup[g.Name] = true
 		if !g.Facts.Enabled {
-			delete(e.byObject, g.Name)
+			delete(e.ofGroup, g.Name)
 		}
 
 		hasEvents := false
 		for i := range all {
-			if all[i].Parent == g.Name {
+			if all[i].Parent == g.Name && mayBeOfGroup[all[i].Remote] {
 				hasEvents, all[i].Facts.Enabled = true, all[i].Facts.Enabled && g.Facts.Enabled
 			}
 		}

@@ -37,10 +37,11 @@ type trialObject struct {
 	holds   func(row rest.Object, changed bool) bool
 
 	id        string
-	chosenID  string // with which it was to be created
-	mayExist  bool   // the server has not refused its creation
-	confirmed bool   // it was read back
-	mayBeGone bool   // the server has not refused its deletion
+	row       rest.Object // as it was last read
+	chosenID  string      // with which it was to be created
+	mayExist  bool        // the server has not refused its creation
+	confirmed bool        // it was read back
+	mayBeGone bool        // the server has not refused its deletion
 }
 
 var errNotApplied = errors.New("the server reports success, but does not show the change")
@@ -63,9 +64,12 @@ func (k *checker) write(ctx context.Context) {
 	}
 
 	t.tryObject(ctx, t.clientList())
+	t.add("partial-task-update", "a change by bcm may reset other fields; change tasks only on the server itself",
+		t.tryPartialTaskUpdate(ctx))
 	t.add("disable-task", "tasks can be disabled only on the server itself", t.disableTask(ctx))
 	t.tryAccess(ctx)
 	t.tryChanges(ctx)
+	t.add("copied-fields", "a move may stop; create such objects on the server first", t.tryCopiedFields(ctx))
 }
 
 func (t *trial) tryObject(ctx context.Context, o *trialObject) {
@@ -161,7 +165,7 @@ func (t *trial) find(ctx context.Context, o *trialObject) (found rest.Object, er
 
 	visit := func(row rest.Object) {
 		if matches(row) {
-			found = row
+			found, o.row = row, row
 			o.id, o.confirmed = row.Text(keyMember(o.resource)), true
 		}
 	}

@@ -14,11 +14,15 @@ import (
 // renamedSuffix ends the name of the trial's group while its renaming is tried.
 const renamedSuffix = "-b"
 
+func (o *trialObject) chooseID() string {
+	o.chosenID = strconv.Itoa(100_000 + rand.N(900_000_000)) //nolint:gosec // it is no secret
+	return o.chosenID
+}
+
 // createWithID creates a user or group with an id of its own choice, as a synchronisation does.
 func (t *trial) createWithID(ctx context.Context, o *trialObject, step fsm.Step) (string, error) {
 	if step.Kind != fsm.ServerACL {
-		o.chosenID = strconv.Itoa(100_000 + rand.N(900_000_000)) //nolint:gosec // it is no secret
-		step.Remote = o.chosenID
+		step.Remote = o.chooseID()
 	}
 
 	return create(ctx, t.Client, t.index, &step)

@@ -13,9 +13,7 @@ const trialComment = "changed by bcm server check"
 
 // set changes one member of an object.
 func (t *trial) set(ctx context.Context, o *trialObject, member string, value any) error {
-	_, err := sendObject(ctx, t.Client, o.resource, "update",
-		rest.Object{keyMember(o.resource): keyValue(o.resource, o.id), member: value})
-	return err
+	return sendUpdate(ctx, t.Client, o.resource, o.row, t.object("client").row, rest.Object{member: value})
 }
 
 // definition completes an object that the cluster doesn't synchronise. The change sets a member to a value.
@@ -23,6 +21,9 @@ func (t *trial) definition(o *trialObject, body rest.Object, member string, valu
 	body["name"] = t.name
 	o.consequence = o.noun + "s can be defined only on the server itself"
 	o.create = func(ctx context.Context) (string, error) {
+		if keyMember(o.resource) == "id" { // as in a move
+			body["id"] = json.Number(o.chooseID())
+		}
 		return sendObject(ctx, t.Client, o.resource, "create", body)
 	}
 	o.change = func(ctx context.Context) error { return t.set(ctx, o, member, value) }
@@ -36,7 +37,7 @@ func (t *trial) definition(o *trialObject, body rest.Object, member string, valu
 
 func (t *trial) location() *trialObject {
 	o := &trialObject{noun: "location", resource: "locations"}
-	return t.definition(o, rest.Object{}, "usercomment", trialComment)
+	return t.definition(o, rest.Object{}, "contact", trialComment)
 }
 
 func (t *trial) client() *trialObject {
@@ -75,7 +76,12 @@ func (t *trial) event() *trialObject {
 		matches:    func(row rest.Object) bool { return row.Name("object") == t.name },
 	}
 
-	body := rest.Object{"object": t.name, "scheduleName": t.name, "fdiType": rest.Object{"value": "F", "cfdi": "FULL"}}
+	body := rest.Object{
+		"object":       t.name,
+		"grpFlag":      false,
+		"scheduleName": t.name,
+		"fdiType":      rest.Object{"value": "F", "cfdi": "FULL"},
+	}
 	if pools := t.state.objects[fsm.ServerPool]; len(pools) > 0 {
 		body["mediaPool"] = pools[0].Name
 	}

@@ -191,6 +191,8 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 		a.Differs, a.Reason = true, fsm.HeldUnpaired.Explain()
 	case h.view.PairingOn(s.ID, h.kind, h.id).DoubtPassword:
 		a.Reason = "a namesake may know its password; see the notice sync_review"
+	case a.State == paired && !a.Enabled && h.view.PairingOn(s.ID, h.kind, h.id).Groupless:
+		a.Reason = "the user has no group on this server"
 	case a.State == paired && !a.Managed && !h.wants(m):
 		a.Differs, a.Reason = true, "the server is standalone, and gets no changes"
 	}
@@ -236,7 +238,7 @@ func (h *holder) wants(m *fsm.RemoteObject) bool {
 		return !ok || g.ServerName() == ""
 	})
 
-	enabled := h.enabled && belongs && !account.Disabled
+	enabled := h.enabled && belongs && !account.Disabled && !sesamsync.LacksGroup(h.view.Tables, h.user, m.Server)
 	return m.Facts.Enabled == enabled && (!enabled || slices.Equal(present, wanted))
 }
 

@@ -4503,7 +4503,7 @@ type NodeChange struct {
 	// Sni For a sesam-server: host name that identifies it on ports shared by several servers; empty for none
 	Sni *string `json:"sni,omitempty"`
 
-	// TakeOver For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled
+	// TakeOver For a managed server: take over users, groups and external groups that exist only there. It is the default if the request would otherwise disable them; send false for that
 	TakeOver *bool `json:"take_over,omitempty"`
 
 	// TrustedCa For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none
@@ -4674,7 +4674,7 @@ type PairInput struct {
 	// Certificate Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one
 	Certificate *string `json:"certificate,omitempty"`
 
-	// Hosts Additional names and addresses for an issued certificate; the address of the node is always included
+	// Hosts Additional names and addresses for an issued certificate; the address of the node is always included, and so are the names of a SEP sesam server's present certificate
 	Hosts *[]string `json:"hosts,omitempty"`
 
 	// Key Private key of the imported certificate, in PEM

@@ -101,7 +101,7 @@ type PairInput struct {
 	Key string `json:"key,omitempty"`
 
 	// Additional names and addresses for an issued certificate; the address of the node is always
-	// included
+	// included, and so are the names of a SEP sesam server's present certificate
 	Hosts []string `json:"hosts,omitempty"`
 }
 
@@ -289,17 +289,19 @@ func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 		return Certificate{}, err
 	}
 
-	row.Node = target.Node.ID
+	row.Node, target.Port = target.Node.ID, row.Port
+	hosts, leftOut := rest.CertificateHosts(c.View, target)
 	if row.Imported {
 		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, target)
 	} else {
-		err = c.HTTPSIssuer.Issue(c.View, &row, append([]string{rest.CertificateHost(target)}, in.Hosts...))
+		err = c.HTTPSIssuer.Issue(c.View, &row, append(hosts, in.Hosts...))
 	}
 
 	if err != nil {
 		return Certificate{}, err
 	}
 
+	noteLostNames(c, &row, append(hosts, leftOut...))
 	return installCertificate(c, row)
 }
 

@@ -11,6 +11,7 @@ import (
 	"bcm/fsm"
 	"bcm/fsm/command"
 	"bcm/fsm/dispatch"
+	"bcm/fsm/sesamsync"
 	"bcm/pki"
 )
 
@@ -57,8 +58,8 @@ type ServerChange struct {
 	// For a sesam-server: standalone or managed
 	ClusterMode *string `json:"cluster_mode,omitempty"`
 
-	// For a managed server: take over users, groups and external groups that exist only there;
-	// otherwise they are disabled
+	// For a managed server: take over users, groups and external groups that exist only there. It is the default
+	// if the request would otherwise disable them; send false for that
 	TakeOver *bool `json:"take_over,omitempty"`
 
 	// For a sesam-server: how to treat changes made on the server itself: repair, report or adopt
@@ -253,7 +254,7 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 		Mode:        rest.Cast[fsm.ClusterMode](in.ClusterMode),
 		Policy:      rest.Cast[fsm.DriftPolicy](in.DriftPolicy),
 		PassThrough: in.PassThrough,
-		TakeOver:    in.TakeOver != nil && *in.TakeOver,
+		TakeOver:    takesOver(c.View, id, in),
 		SNI:         in.SNI,
 		Entrances:   sesamapi.EntrancesOf(in.Entrances),
 	}
@@ -268,4 +269,22 @@ func updateServer(c *rest.Call, in *ServerChange) (Node, error) {
 	}
 
 	return applyNodeCommand(c, cmd)
+}
+
+// takesOver reports whether a change keeps the accounts that only a server has. Only an explicit false disables them.
+func takesOver(v *fsm.View, id string, in *ServerChange) bool {
+	s, ok := v.Servers.Get(id)
+	if in.TakeOver != nil || !ok {
+		return fsm.ValueOf(in.TakeOver)
+	}
+
+	if s.Mode != fsm.Managed {
+		return fsm.ValueOf(in.ClusterMode) == string(fsm.Managed)
+	}
+
+	beginsRepair := fsm.ValueOf(in.DriftPolicy) == string(fsm.RepairDrift) && s.Policy != fsm.RepairDrift
+	disablesStranger := func(step fsm.Step) bool { return step.Do == fsm.DisableStep && step.Object == "" }
+
+	return beginsRepair && fsm.ValueOf(in.ClusterMode) != string(fsm.Standalone) &&
+		slices.ContainsFunc(sesamsync.Differences(v, s), disablesStranger)
 }

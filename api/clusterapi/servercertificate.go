@@ -3,6 +3,7 @@ package clusterapi
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/api/rest"
@@ -228,4 +229,17 @@ func certificateExpiry(v *fsm.View, n *fsm.Node) table.Time {
 		return cmp.Or(s.Ports.REST.NotAfter, n.NotAfter)
 	}
 	return n.NotAfter
+}
+
+// noteLostNames tells the caller which of the names in use a new certificate lacks.
+func noteLostNames(c *rest.Call, row *fsm.Certificate, names []string) {
+	leaf := fsm.ParseCertificates(row.PEM)[0]
+	lost := slices.DeleteFunc(table.SortedSet(names), func(name string) bool {
+		return leaf.VerifyHostname(name) == nil || slices.Contains(leaf.DNSNames, name)
+	})
+
+	if len(lost) > 0 && c.View.Servers.Has(row.Node) {
+		c.Notice("the new certificate is not valid for " + strings.Join(lost, ", ") +
+			", unlike the present one; clients that use such a name will refuse it")
+	}
 }

@@ -48,9 +48,10 @@ func kindAndName(kind fsm.RemoteKind, name string) string {
 // maxDoubts bounds each list of the notice. Further names appear as the first are settled.
 const maxDoubts = 50
 
-// checkDoubts lists the accounts and external groups that got their pairing from an equal name, before an upgrade.
+// checkDoubts lists the accounts and external groups that got their pairing from an equal name before an upgrade,
+// and the accounts that an upgrade has disabled.
 func (a *collector) checkDoubts() {
-	var passwords, rights []string
+	var passwords, rights, disabled []string
 	for _, l := range a.View.Pairings.Walk("doubted", false, nil) {
 		if _, isListed := a.View.Paired(l); !isListed {
 			continue
@@ -58,6 +59,9 @@ func (a *collector) checkDoubts() {
 
 		if l.DoubtPassword && !l.OldPassword {
 			passwords = append(passwords, l.Seen.Name+" on "+a.View.NodeName(l.Server))
+		}
+		if l.DoubtDisabled {
+			disabled = append(disabled, l.Seen.Name+" on "+a.View.NodeName(l.Server))
 		}
 		if l.DoubtRights {
 			rights = append(rights, kindAndName(l.Kind, l.Seen.Name))
@@ -75,6 +79,15 @@ func (a *collector) checkDoubts() {
 		steps = append(steps, `Correct rights with "bcm user update NAME --group GROUP" or "bcm group update GROUP `+
 			`--external NAME"`)
 	}
+
+	harm := "A take-over by an earlier version may have given some people too much access"
+	if len(causes) == 0 {
+		harm = "The upgrade disables some accounts on SEP sesam servers"
+	}
+	if len(disabled) > 0 {
+		causes = append(causes, "These accounts are disabled, because they have no group there: "+listDoubts(disabled))
+		steps = append(steps, `If somebody needs one, give her a group with "bcm user update NAME --group GROUP"`)
+	}
 	if len(causes) == 0 {
 		return
 	}
@@ -84,7 +97,7 @@ func (a *collector) checkDoubts() {
 		kind:     alerttype.SyncReview,
 		impact:   ImpactOther,
 		object:   model.Object{Kind: "cluster", ID: string(a.View.Setting(fsm.ClusterID))},
-		harm:     "A take-over by an earlier version may have given some people too much access",
+		harm:     harm,
 		cause:    strings.Join(causes, ". "),
 		nextStep: strings.Join(steps, ". ") + ". Accept the correct ones, each after a --dry-run",
 		command:  "bcm server sync resolve KIND NAME --take cluster",

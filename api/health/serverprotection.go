@@ -223,6 +223,9 @@ func (e *serverEvaluator) setDeadline(t *JudgedTask, client *fsm.RemoteObject) {
 		}
 	}
 
+	if interval := sesamclient.IntervalOf(e.View.Tables, m); interval > 0 && t.goodAt != 0 {
+		t.TooOldAt = from.Add(interval + max(missedSlotGrace, interval/8)) // months differ in length
+	}
 	if age := e.server.MaxAges[m.Name]; age > 0 {
 		t.TooOldAt = from.Add(age)
 	}

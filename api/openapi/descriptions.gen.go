@@ -1354,7 +1354,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.PairInput.Certificate": "Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one",
 
-	"bcm/api/clusterapi.PairInput.Hosts": "Additional names and addresses for an issued certificate; the address of the node is always included",
+	"bcm/api/clusterapi.PairInput.Hosts": "Additional names and addresses for an issued certificate; the address of the node is always included, and so are the names of a SEP sesam server's present certificate",
 
 	"bcm/api/clusterapi.PairInput.Key": "Private key of the imported certificate, in PEM",
 
@@ -1400,7 +1400,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.ServerChange.SNI": "For a sesam-server: host name that identifies it on ports shared by several servers; empty for none",
 
-	"bcm/api/clusterapi.ServerChange.TakeOver": "For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled",
+	"bcm/api/clusterapi.ServerChange.TakeOver": "For a managed server: take over users, groups and external groups that exist only there. It is the default if the request would otherwise disable them; send false for that",
 
 	"bcm/api/clusterapi.ServerChange.TrustedCA": "For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none",
 

@@ -95,7 +95,9 @@ func (i CertificateIssuer) Next(v *fsm.View, row, old *fsm.Certificate) error {
 		return err
 	}
 	if target, err := v.CertificateTarget(row.Node); err == nil {
-		hosts = append([]string{CertificateHost(target)}, hosts...)
+		target.Port = row.Port
+		needed, _ := CertificateHosts(v, target)
+		hosts = append(needed, hosts...)
 	}
 
 	return i.Issue(v, row, hosts)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestTasks(t *testing.T) {
-	env := newTestEnv(t)
+	env := newTestEnv(t).inGUI()
 	env.post("clients/create", `{"name":"a"}`)
 	env.post("backups/createTask", `{"name":"t","client":"sesam","source":"/etc"}`).
 		wantMembers(`{"name":"t","client":{"id":0,"name":"sesam"},"type":{"name":"Path"},` +
@@ -82,7 +82,7 @@ func escape(s string) string {
 }
 
 func TestEvents(t *testing.T) {
-	env := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo").inGUI()
 	env.post("backupevents/create",
 		`{"object":"mail","name":"e","scheduleName":"DAILY-INCR","fdiType":{"value":"F",`+
 			`"cfdi":"FULL"},"mediaPool":"DISK"}`).
@@ -188,7 +188,7 @@ func TestRun(t *testing.T) {
 }
 
 func TestFinalStates(t *testing.T) {
-	env := newTestEnv(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1")
+	env := newTestEnv(t, "--demo", "--queue-time=0s", "--run-time=1s", "--backup-ends=ERROR=1").inGUI()
 	env.do("PUT", controlPath+"runs",
 		`{"queue_time":"0s","run_time":"2s","ends":{"ERROR":3},"next":["INFO","CANCELLED"]}`).json()
 	env.post("backups/start", `[[{"taskName":"mail"},{"taskName":"web-files"}]]`).

@@ -35,7 +35,7 @@ func TestConcurrentClients(t *testing.T) {
 				same := mine.post("clients/create", fmt.Sprintf(`{"name":"same-%d"}`, i))
 				mine.post("clients/find", `{"name":"same-*"}`)
 				mine.get("backups")
-				mine.post("backups/start", `[{"taskName":"mail"}]`)
+				mine.post("backups/start", startMail)
 				mine.post("acls/find", `{}`)
 				env.clock.advance(100 * time.Millisecond)
 				mu.Lock()
@@ -62,7 +62,7 @@ func TestConcurrentClients(t *testing.T) {
 	env.get("clients")
 	env.end()
 	y := newTestEnv(t, "--data-dir="+dir)
-	if n := len(y.post("users/find", `{"name":"u-*"}`).column("id")); n != workers*each {
+	if n := len(y.inGUI().post("users/find", `{"name":"u-*"}`).column("id")); n != workers*each {
 		t.Errorf("%d users after a restart, want %d", n, workers*each)
 	}
 
@@ -89,7 +89,7 @@ func TestConcurrentEverything(t *testing.T) {
 		func(int) { env.as(basic("rosa", "Rosa-Luxemburg-1")).get("clients") },
 		func(int) { env.as(nil).post("auth/login", goodLogin) },
 		func(int) {
-			env.post("backups/start", `[{"taskName":"mail"}]`)
+			env.post("backups/start", startMail)
 			env.clock.advance(time.Second)
 		},
 	} {

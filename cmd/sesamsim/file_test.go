@@ -25,7 +25,7 @@ func TestRestart(t *testing.T) {
 	env.post("schedules/delete", `"WEEKLY-FULL"`)
 	env.post("/bcm-ext/v1/cluster-mode", `{"mode":"managed"}`)
 	env.post("clients/create", `{"id":9007199254740993,"name":"big"}`) // too large for a float64
-	id := env.post("backups/start", `[{"taskName":"mail"}]`).column("savesetId")[0].(string)
+	id := env.post("backups/start", startMail).column("savesetId")[0].(string)
 	session := env.session(t)
 
 	paths := []string{
@@ -78,7 +78,7 @@ func TestRestart(t *testing.T) {
 
 	y.as(basic("eve", "e")).get("clients")
 	y.as(session).get("clients").wantError(http.StatusUnauthorized, "CLIENT_ERROR_UNAUTHORIZED")
-	y.post("backups/start", `[{"taskName":"mail"}]`).wantColumn("state", `["IN_QUEUE"]`)
+	y.post("backups/start", startMail).wantColumn("state", `["IN_QUEUE"]`)
 }
 
 func TestOneServerPerDirectory(t *testing.T) {

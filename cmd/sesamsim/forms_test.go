@@ -5,13 +5,16 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
+
+	"bcm/internal/test/sesamsim/contract"
 )
 
-// TestRequestForms sends requests in the forms that programs for real servers use.
+// TestRequestForms sends requests in the forms that the GUI takes.
 func TestRequestForms(t *testing.T) {
-	env := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo").inGUI()
 	env.post("commands/create", `{"name":"c","command":"ls"}`)
 	env.post("commands/create", `{"command":{"name":"other","command":"df"}}`).
 		wantMembers(`{"name":"other","command":"df"}`)
@@ -64,7 +67,6 @@ func TestRequestForms(t *testing.T) {
 			want: `{"poolName":"DISK"}`,
 		},
 		{path: "groups/create", body: `{"name":"g","rolesList":[2]}`, want: `{"rolesList":["All"]}`},
-		{path: v1 + "roleRelations", body: `{"groupId":"g","roleId":"ReadOnly"}`, want: `{"groupId":5,"roleId":1}`},
 		{
 			path: "backupevents/create",
 			body: `{"task":{"name":"t1"},"schedule":{"name":"DAILY-INCR"},"mediaPool":{"name":"P"}}`,
@@ -105,7 +107,7 @@ func TestRequestForms(t *testing.T) {
 }
 
 func TestFilterForms(t *testing.T) {
-	env := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo").inGUI()
 
 	for _, c := range []struct{ path, filter, want string }{
 		{"clients/find", `{"filter":{"name":"db-1"}}`, `["db-1"]`},
@@ -126,7 +128,7 @@ func TestFilterForms(t *testing.T) {
 }
 
 func TestNamesInsteadOfIDs(t *testing.T) {
-	env := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo").inGUI()
 
 	env.get("clients/web-1").wantMembers(`{"id":1}`)
 	env.get("clients/nobody").wantJSON("null")
@@ -140,7 +142,7 @@ func TestNamesInsteadOfIDs(t *testing.T) {
 }
 
 func TestDriveGroups(t *testing.T) {
-	env := newTestEnv(t)
+	env := newTestEnv(t).inGUI()
 
 	env.post("drivegroups/create", `{"name":"dg","usercomment":"x"}`).
 		wantMembers(`{"id":2,"name":"dg","usercomment":"x"}`)
@@ -157,7 +159,7 @@ func TestDriveGroups(t *testing.T) {
 }
 
 func TestTaskGroups(t *testing.T) {
-	env := newTestEnv(t)
+	env := newTestEnv(t).inGUI()
 
 	env.post("backupgroups/create", `{"name":"kept"}`)
 	env.post("backupevents/create", `{"object":"kept"}`)
@@ -174,7 +176,7 @@ func TestTaskGroups(t *testing.T) {
 }
 
 func TestSavesets(t *testing.T) {
-	env := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo").inGUI()
 
 	ids := env.post("backups/start",
 		`[{"taskName":"mail","backupLevel":"COPY"},{"taskName":"mail","backupLevel":"C"}]`).
@@ -197,7 +199,7 @@ func TestSavesets(t *testing.T) {
 }
 
 func TestUndocumentedStates(t *testing.T) {
-	env := newTestEnv(t, "--demo", "--backup-ends=z=1")
+	env := newTestEnv(t, "--demo", "--backup-ends=z=1").inGUI()
 
 	env.post("backups/create", `{"task":"db-dump","state":"d"}`).
 		wantMembers(`{"state":"d","client":{"id":2,"name":"db-1"}}`)
@@ -232,4 +234,47 @@ func TestDataOfEarlierVersions(t *testing.T) {
 	env := newTestEnv(t, "--data-dir="+dir, "--ini-dir="+dir).as(nil)
 	env.get("backupgroups/G/tasks").wantColumn("name", `["t"]`)
 	env.get("backups/S1").wantMembers(`{"sesamDate":1585004400000}`)
+}
+
+func TestOnlyProvenFormsAreTaken(t *testing.T) {
+	env := newTestEnv(t, "--demo")
+	for request, want := range map[string]string{
+		`backups/updateTask {"name":"mail","exec":false}`:             "must have the form",
+		`backupevents/update {"id":1,"priority":2}`:                   "object is required",
+		`backupevents/create {"object":"mail","grpFlag":true}`:        "object.not.found.id",
+		`backupevents/create {"object":"DAILY"}`:                      "object.not.found.id",
+		`backupevents/create {"object":"DAILY","grpFlag":true}`:       `"grpFlag":true`,
+		`clients/create {"name":"a","locationId":0}`:                  "unknown member",
+		`mediapools/create {"name":"P","driveGroupId":"Test-Drives"}`: "CLIENT_ERROR_BAD_REQUEST",
+		`backups/start [{"taskName":"mail","backupLevel":"FULL"}]`:    "mediaPoolName is required",
+		`clients/db-1`: `"name":"db-1"`,
+	} {
+		if got := env.send(request).text; !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", request, got, want)
+		}
+	}
+}
+
+func TestResponsesHaveTheProvenMembers(t *testing.T) {
+	env := newTestEnv(t, "--demo", "--strict")
+	env.prepare(
+		`commands/create {"name":"c"}`, `commandevents/create {"name":"e","commandName":"c","clientId":0}`,
+		`externalgroups/create {"externalId":"x"}`, `externalgroups/1/groups [["OPERATOR"]]`,
+		`credentials/create {"type":"AD"}`, `groups/create {"name":"G","rolesList":["ReadOnly"]}`,
+	)
+
+	keys := strings.NewReplacer("tasks/*", "tasks/mail", "backupgroups/*", "backupgroups/DAILY",
+		"schedules/*", "schedules/WEEKLY-FULL", "*", "1")
+	for _, c := range contract.Calls() {
+		if len(c.Returns) == 0 || len(c.Required) > 0 {
+			continue
+		}
+
+		got := env.do(c.Method, keys.Replace(c.Path), "{}").text
+		for _, member := range c.Returns {
+			if !strings.Contains(got, `"`+member+`":`) {
+				t.Errorf("%s lacks %s: %.300s", c.Path, member, got)
+			}
+		}
+	}
 }

@@ -10,11 +10,12 @@ import (
 )
 
 const (
-	adminAPI  = controlPath + "api/"
-	day       = 24 * time.Hour
-	startMail = `[{"taskName":"mail","mediaPoolName":"DISK"}]`
-	newTask   = adminAPI + `backups/createTask {"name":"new","client":"db-1"}`
-	denial    = `{"id":2,"type":"GROUP","permissions":{"deny":"f---"}}`
+	adminAPI    = controlPath + "api/"
+	day         = 24 * time.Hour
+	startMail   = `[{"taskName":"mail","mediaPoolName":"DISK","backupLevel":"FULL"}]`
+	disableMail = `backups/updateTask {"backupTask":{"name":"mail","client":"mail-1","exec":false}}`
+	newTask     = adminAPI + `backups/createTask {"name":"new","client":"db-1"}`
+	denial      = `{"id":2,"type":"GROUP","permissions":{"deny":"f---"}}`
 )
 
 // send posts a request of the form "PATH BODY". Without a body, it uses GET.
@@ -43,7 +44,7 @@ type guessCase struct {
 
 func guessCases() []guessCase {
 	listOfDB := `acls/create {"origin":"Clients","object":"2","value":[` + denial
-	startNew := `backups/start [{"taskName":"new","mediaPoolName":"DISK"}]`
+	startNew := `backups/start [{"taskName":"new","mediaPoolName":"DISK","backupLevel":"FULL"}]`
 	findNew := `backups/find {"task":"new"}`
 	withRole := func(role, request string) []string {
 		group := fmt.Sprintf(`groups/create {"name":"G","rolesList":[%q]}`, role)
@@ -68,15 +69,14 @@ func guessCases() []guessCase {
 			`backups/create {"task":"new","backupLevel":"INCR","startTime":2}`, "backups/delete F", findNew,
 		}, "INCR", "200 []"},
 		{"keep-expired", []string{newTask, startNew, "721h", findNew}, "new", "200 []"},
-		{"write-exec", []string{`backups/updateTask {"name":"mail","exec":false}`}, `"exec":false`, `"exec":true`},
+		{"write-exec", []string{disableMail}, `"exec":false`, `"exec":true`},
 		{"write-deny", []string{listOfDB + "]}", "otto", "clients/2"}, "200 null", "db-1"},
 		{"denial-wins", []string{
 			listOfDB + `,{"id":3,"type":"USER","permissions":{"allow":"f---"}}]}`, "otto", "clients/2",
 		}, "200 null", "db-1"},
 		{"separate-task-lists", []string{listOfDB + "]}", "otto", "backups/tasks/db-dump"}, "200 ", "404 "},
-		{"lenient-starts", []string{`backups/start [{"taskName":"mail"}]`}, "200 ", "mediaPoolName is required"},
 		{"lenient-starts", []string{
-			`backups/updateTask {"name":"mail","exec":false}`, "backups/start " + startMail,
+			disableMail, "backups/start " + startMail,
 		}, "200 ", "is disabled"},
 		{"lenient-starts", []string{
 			newTask, `backups/start [{"taskName":"new","mediaPoolName":"DISK","backupLevel":"I"}]`,
@@ -89,10 +89,6 @@ func guessCases() []guessCase {
 		{"usual-errors", []string{"clients/77"}, "200 null", `500 {"error":"object.not.found.id"`},
 		{"usual-errors", []string{`clients/create {"name":"db-1"}`}, "409 ", `500 {"error":"duplicate.entry"`},
 		{"usual-ids", []string{"groups/0"}, "SUPERUSER", "BACKUP"},
-		{"loose-requests", []string{`clients/create {"name":"a","locationId":0}`}, "200 ", "unknown member"},
-		{"loose-requests", []string{"clients/db-1"}, "200 ", "is not an id"},
-		{"loose-requests", []string{`mediapools/create {"name":"P","driveGroupId":"Test-Drives"}`}, "200 ", "400 "},
-		{"loose-requests", []string{`clients/find {"name":"db*"}`}, "db-1", "200 []"},
 		{"guessed-members", []string{`schedules/create {"name":"S","pBase":"HOURLY"}`}, `"HOURLY"`, "P_HOURLY"},
 		{"guessed-members", []string{"clients/2"}, "macAddress", `},"mtime"`},
 		{"guessed-members", []string{

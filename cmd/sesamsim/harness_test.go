@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -79,6 +80,7 @@ type testEnv struct {
 	auth  func(*http.Request)
 	http  *http.Client
 	base  string
+	api   string // precedes relative paths instead of v2
 }
 
 // defaults returns the options of an empty command line, with a free port.
@@ -154,6 +156,13 @@ func (env *testEnv) as(auth func(*http.Request)) *testEnv {
 	return &c
 }
 
+// inGUI returns the same server as its own GUI sees it, which takes requests in any form.
+func (env *testEnv) inGUI() *testEnv {
+	c := *env
+	c.api = adminAPI
+	return &c
+}
+
 // response is a response.
 type response struct {
 	*testing.T
@@ -176,7 +185,7 @@ func (env *testEnv) do(method, path, body string, with ...func(*http.Request)) r
 
 func (env *testEnv) try(method, path, body string, with ...func(*http.Request)) (response, error) {
 	if !strings.HasPrefix(path, "/") {
-		path = v2 + path
+		path = cmp.Or(env.api, v2) + path
 	}
 	r, err := http.NewRequestWithContext(context.Background(), method, env.base+path, bytes.NewReader([]byte(body)))
 	if err != nil {

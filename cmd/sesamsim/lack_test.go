@@ -15,7 +15,7 @@ func (env *testEnv) setLacks(lacks string) response {
 func TestLacksOfCalls(t *testing.T) {
 	env := newTestEnv(t, "--demo")
 	answer := func(base string) string {
-		a := env.post(base+"clients/find/", `{"name":"*-1"}`)
+		a := env.post(base+"clients/find/", `{"name":["web-1","db-1","mail-1"]}`)
 		return fmt.Sprint(a.status, " ", a.text)
 	}
 	normal, data := answer(v2), env.get(controlPath+"data").text

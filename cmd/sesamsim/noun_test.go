@@ -157,7 +157,7 @@ func TestExternalGroups(t *testing.T) {
 
 	for _, c := range [][2]string{
 		{`[["BACKUP","OPERATOR"]]`, `["OPERATOR","BACKUP"]`},
-		{`["OPERATOR"]`, `["OPERATOR"]`},
+		{`[["OPERATOR"]]`, `["OPERATOR"]`},
 		{`[["RESTORE",2,"RESTORE"]]`, `["OPERATOR","RESTORE"]`},
 		{`[[]]`, `[]`},
 		{`[["OPERATOR","BACKUP"]]`, `["OPERATOR","BACKUP"]`},

@@ -32,7 +32,7 @@ func TestRanks(t *testing.T) {
 		{"POST", "schedules/update", `{"name":"DAILY-INCR","usercomment":"x"}`, "SUPERUSER ADMIN DOER"},
 		{"POST", "users/update", `{"id":2,"usercomment":"x"}`, "SUPERUSER"},
 		{"POST", "acls/update", `{"id":1,"origin":"Locations"}`, "SUPERUSER"},
-		{"POST", "backups/start", `[{"taskName":"mail"}]`, "SUPERUSER ADMIN BACKUP DOER"},
+		{"POST", "backups/start", startMail, "SUPERUSER ADMIN BACKUP DOER"},
 	} {
 		for _, who := range []string{"SUPERUSER", "ADMIN", "OPERATOR", "RESTORE", "BACKUP", "READER", "DOER", "NONE"} {
 			a := env.as(basic(who, "p")).do(c.method, c.path, c.body)
@@ -87,10 +87,10 @@ func TestAccessLists(t *testing.T) {
 		`{"object":"mail","origin":"Tasks","value":"[{\"id\":1,\"type\":\"GROUP\",`+
 			`\"permissions\":{\"deny\":\"f---\"}}]"}`)
 	ada := env.as(basic("ada", "Ada-Lovelace-1"))
-	ada.post("backups/updateTask", `{"name":"mail","comment":"x"}`).
+	ada.post("backups/updateTask", `{"backupTask":{"name":"mail","client":"mail-1","comment":"x"}}`).
 		wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	ada.post("backups/mail/deleteTask", `{}`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
-	ada.post("backups/start", `[{"taskName":"mail"}]`).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
+	ada.post("backups/start", startMail).wantError(http.StatusForbidden, "CLIENT_ERROR_FORBIDDEN")
 	env.get("backups/tasks/mail").wantMembers(`{"comment":null}`)
 	env.post("backups/mail/deleteTask", `{}`).wantJSON(`"mail"`)
 }

@@ -189,9 +189,9 @@ func lastKey(env *testEnv, path, keyName string) string {
 	return fmt.Sprint(keys[len(keys)-1])
 }
 
-// TestLeniency checks requests that are slightly wrong but that existing clients send.
+// TestLeniency checks requests that are slightly wrong but that the GUI takes.
 func TestLeniency(t *testing.T) {
-	env := newTestEnv(t)
+	env := newTestEnv(t).inGUI()
 	env.post("groups/create", `{"id":5,"name":"five","enabled":"true"}`).wantMembers(`{"id":5,"enabled":true}`)
 	env.post("groups/update", `{"id":"5","usercomment":7}`).wantMembers(`{"id":5,"usercomment":"7"}`)
 	env.post("clients/create",
@@ -224,7 +224,7 @@ func TestLeniency(t *testing.T) {
 }
 
 func TestDeleteBodies(t *testing.T) {
-	env := newTestEnv(t)
+	env := newTestEnv(t).inGUI()
 	for _, name := range []string{`"a"`, `a`, `["a"]`, `{"name":"a"}`, "a\n", `"a`, ` a `} {
 		env.post("datastores/create", `{"name":"a"}`)
 		env.post("datastores/delete", name).wantJSON(`"a"`)
@@ -340,7 +340,7 @@ func TestBadBodies(t *testing.T) {
 }
 
 func TestFilters(t *testing.T) {
-	env := newTestEnv(t, "--demo")
+	env := newTestEnv(t, "--demo").inGUI()
 	for _, c := range []struct{ path, filter, name, want string }{
 		{"clients", `{"name":"*"}`, "id", `[0,1,2,3]`},
 		{"clients", `{"name":"*-1"}`, "id", `[1,2,3]`},

@@ -95,8 +95,8 @@ func TestGroupsAndBlockingEvents(t *testing.T) {
 		`backups/createTask {"name":"disabled","client":0,"groupName":"URGENT","exec":false}`,
 		`backupgroups/create {"name":"ALL","tasks":["a","b"]}`,
 		`schedules/create {"name":"MONDAY","mo":true}`,
-		`backupevents/create {"object":"URGENT","scheduleName":"S","priority":0}`,
-		`backupevents/create {"object":"ALL","scheduleName":"MONDAY","priority":2,"suppress":true}`,
+		`backupevents/create {"object":"URGENT","grpFlag":true,"scheduleName":"S","priority":0}`,
+		`backupevents/create {"object":"ALL","grpFlag":true,"scheduleName":"MONDAY","priority":2,"suppress":true}`,
 	)
 
 	env.get("backupgroups/ALL/tasks").wantColumn("name", `["a","b"]`)

@@ -78,7 +78,7 @@ func newServer(opt options, now func() time.Time, log hclog.Logger) (s *server, 
 
 	s.adminAPI = api.New(config)
 	config.Lacks, config.Remote = s.sim.LacksOf, true
-	config.ExactRequests, config.GeneralErrors = !opt.guesses.LooseRequests, !opt.guesses.UsualErrors
+	config.GeneralErrors = !opt.guesses.UsualErrors
 	s.api = api.New(config)
 
 	if err := s.open(); err != nil {

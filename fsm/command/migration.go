@@ -42,6 +42,7 @@ var migrations = []migration{
 	{format: 17, convert: (*fsm.Tx).UnifySites},
 	{format: 17, convert: (*fsm.Tx).DeclareFolders},
 	{format: 17, convert: (*fsm.Tx).MarkBackupsOfShares},
+	{format: 17, convert: disableGroupless},
 }
 
 // isDue reports whether a state that goes from one format to another needs the migration.

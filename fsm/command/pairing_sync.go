@@ -18,6 +18,8 @@ func announceStep(tx *fsm.Tx, server string, step *fsm.Step) {
 	}
 
 	l := tx.PairingOn(server, step.Kind, step.Object)
+	l.Groupless = l.Groupless || sesamsync.DisablesGroupless(tx.Tables, server, step)
+
 	switch {
 	case step.Kind == fsm.ServerACL:
 		if l.Seen.Name == "" {
@@ -147,7 +149,7 @@ func settlePairing(tx *fsm.Tx, l fsm.Pairing, held *fsm.Step) {
 	isOrphan := l.Object != "" &&
 		(l.Kind == fsm.ServerGroup && !tx.Groups.Has(l.Object) || l.Kind == fsm.ServerUser && !tx.Users.Has(l.Object))
 	awaitsPerson := l.Waiting || l.Unended
-	isOpen := len(l.Ordered) > 0 || awaitsPerson || l.BeforeEdit != nil
+	isOpen := len(l.Ordered) > 0 || awaitsPerson || l.BeforeEdit != nil || l.Groupless
 	if !isOpen && !isOrphan && l.Kind != fsm.ServerACL {
 		return
 	}
@@ -168,6 +170,10 @@ func settlePairing(tx *fsm.Tx, l fsm.Pairing, held *fsm.Step) {
 		if l.IsOrdered(fsm.FactRights) {
 			l.Kept = fsm.Without(keys, l.Written)
 		}
+	}
+
+	if isListed && m.Facts.Enabled {
+		l.Groupless, l.DoubtDisabled = false, false
 	}
 
 	l.Ordered, l.Unended = nil, false

@@ -134,12 +134,26 @@ func confineImported(tx *fsm.Tx, old *fsm.User) {
 func acceptDoubts(tx *fsm.Tx, kind fsm.RemoteKind, name string) (had bool, err error) {
 	for _, l := range tx.PairingsOf(kind, sesamsync.ObjectNamedLike(tx.Tables, kind, name)) {
 		p := pair{name: name, pairing: *l}
-		if l.DoubtPassword || l.DoubtRights {
+		if l.DoubtPassword || l.DoubtRights || l.DoubtDisabled {
 			had, err = true, p.checkAuthor(tx)
 			p.pairing.DoubtPassword, p.pairing.DoubtRights = false, false
+			p.pairing.DoubtDisabled = false
 			putPairing(tx, p.pairing)
 		}
 	}
 
 	return had, err
+}
+
+// disableGroupless has the accounts without a group disabled under every drift policy, and lists them in a notice.
+func disableGroupless(tx *fsm.Tx) {
+	for _, s := range slices.Collect(tx.Servers.By("mode", string(fsm.Managed))) {
+		for _, step := range sesamsync.Compare(tx.Tables, s) {
+			if sesamsync.DisablesGroupless(tx.Tables, s.ID, &step) {
+				l := tx.PairingOn(s.ID, step.Kind, step.Object)
+				l.DoubtDisabled = true
+				order(tx, l, fsm.NoDrift)
+			}
+		}
+	}
 }

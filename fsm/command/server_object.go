@@ -94,7 +94,8 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 
 	replaced := c.replacedRows(tx, s.ID)
 	setAsideRenamed(tx, c, replaced)
-	newTasks := c.newTasks(tx, s.ID)
+	newTasks, strangers := c.newTasks(tx, s.ID), c.clientsWithOtherTasks(tx)
+	traceChanges(tx, s, c)
 
 	present := make(map[string]bool, len(c.Objects))
 	for i := range c.Objects {
@@ -118,6 +119,11 @@ func (c *ObserveObjects) Apply(tx *fsm.Tx) (string, error) {
 	followLists(tx, c, slices.Concat(gone, replaced))
 	followIdleClients(tx, s, c, replaced)
 	forgetTasksOfStrangers(tx, c, replaced)
+	for _, client := range strangers {
+		forgetPredecessor(tx, s.ID, client.Kind, client.Name)
+		beginAnew(tx, client.ID)
+	}
+
 	endRetirements(tx, newTasks)
 	forgetResultsOfStrangers(tx, s.ID, c.Kind)
 
@@ -152,6 +158,7 @@ func (c *ObserveObjects) dropMissing(tx *fsm.Tx, s *fsm.SesamServer, present map
 		}
 	}
 
+	traceRemovals(tx, s, gone)
 	keepDefinitions(tx, s, gone, c.AfterRestart)
 	for _, m := range gone {
 		rememberObject(tx, m)

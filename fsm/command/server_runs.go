@@ -64,7 +64,12 @@ func storeRuns(tx *fsm.Tx, task fsm.RemoteObject, runs fsm.RunSummary, accepted 
 	runs.Failure.Message = fsm.Truncate(runs.Failure.Message, fsm.MaxMessage)
 	if task.Runs != nil {
 		mergeStoredSummary(&runs, task.Runs, accepted)
-		runs.Chain = runs.Chain.After(task.Runs.Chain)
+		earlier := task.Runs.Chain
+		if !tx.AwaitsFormat(17) {
+			earlier = earlier.WithoutReplaced(runs.Chain)
+		}
+
+		runs.Chain = runs.Chain.After(earlier)
 
 		before := fsm.ValueOf(task.Runs.Chain)
 		hasLostFull := runs.Chain != nil && runs.Chain.StartAt == 0 && before.StartAt != 0

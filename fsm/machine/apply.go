@@ -34,7 +34,7 @@ func applyEntry(tx *fsm.Tx, e fsm.Entry, cmd fsm.Command) (fsm.Result, *fsm.Erro
 
 	result := fsm.Result{Index: tx.Index, ID: id}
 	class, _ := fsm.SplitAuthor(e.By)
-	audited := !k.Unaudited
+	audited := !k.Unaudited || tx.NeedsAuditRow
 	if refused != nil {
 		audited = class == "user"
 	}

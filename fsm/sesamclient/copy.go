@@ -51,7 +51,7 @@ func (p *Plan) comesWithOffer(task string) bool {
 
 func (p *Plan) copyClient(original fsm.DefinedObject) {
 	m := p.Move
-	client := p.to.create(m.ID, original, portable(original))
+	client := p.to.create(m.ID, original, p.portable(original))
 	present := p.to.find(client.Kind, client.Name)
 	isSame := present != nil && (present.Remote == m.To.Remote || present.Remote == client.Remote)
 
@@ -68,7 +68,7 @@ func (p *Plan) copyClient(original fsm.DefinedObject) {
 
 	for _, location := range p.to.newLocations(client.Parent) {
 		if source := p.definition.Find(location.Kind, location.Name); source != nil {
-			location.Doc, location.Entries = portable(*source).Encode(), p.translate(source.Entries)
+			location.Doc, location.Entries = p.portable(*source).Encode(), p.translate(source.Entries)
 		}
 		m.Objects = append(m.Objects, location)
 	}
@@ -81,9 +81,20 @@ func (p *Plan) copyClient(original fsm.DefinedObject) {
 	m.To.Remote, m.Objects = client.Remote, append(m.Objects, client)
 }
 
-func portable(o fsm.DefinedObject) sesamdoc.Object {
+// portable returns the members that the copy of an object gets, and names the others in the preview.
+func (p *Plan) portable(o fsm.DefinedObject) sesamdoc.Object {
 	doc, _ := sesamdoc.Parse(o.Doc).Portable()
-	return doc
+	if p.to.t.AwaitsFormat(17) {
+		return doc
+	}
+
+	known, unknown := doc.Known(o.Kind)
+	if len(unknown) > 0 && !p.givesUp() {
+		p.note("%s %s has settings that bcm doesn't know and doesn't copy: %s; set them on %s",
+			o.Kind, o.Name, strings.Join(unknown, ", "), p.to.name)
+	}
+
+	return known
 }
 
 const nameInUse = "the %s name %s is in other use on %s"
@@ -146,7 +157,7 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 		return
 	}
 
-	doc := portable(original)
+	doc := p.portable(original)
 	doc["exec"] = original.Enabled || hasLeft
 	isRunning := clientIsEnabled && doc.Bool("exec", true)
 
@@ -164,7 +175,8 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 	}
 
 	if isRunning {
-		progress.Pool = p.firstPool(name, events)
+		progress.Pool, progress.Starts = p.firstPool(name, events), p.startsOf(name)
+		progress.StartsOutside, progress.Interval = original.StartsOutside && len(events) == 0, original.Interval
 		m.Tasks = append(m.Tasks, progress)
 		p.noteHistory(original, progress)
 	}
@@ -179,6 +191,7 @@ func (p *Plan) writeTask(task fsm.DefinedObject, doc sesamdoc.Object, present *f
 
 	task.Name = p.Move.To.NameOf(name)
 	task.UsualBytes, task.CopyPools = 0, nil
+	task.StartsOutside, task.Interval = false, 0
 	task = p.to.create(p.Move.ID, task, doc)
 	task.Entries = p.entriesFor(task, entries)
 	if present != nil {
@@ -239,7 +252,7 @@ func (p *Plan) copyEvents(task string, present *fsm.RemoteObject) (all []sesamdo
 			continue
 		}
 
-		doc := portable(event)
+		doc := p.portable(event)
 		event.Parent = p.Move.To.NameOf(task)
 		doc["exec"], doc["name"] = event.Enabled, event.Parent
 		if schedule := p.definition.Find(fsm.ServerSchedule, doc.Name("scheduleName")); schedule != nil {

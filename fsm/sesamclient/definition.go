@@ -27,6 +27,9 @@ func (in *Inventory) Define(client *fsm.RemoteObject) fsm.Definition {
 			o.UsualBytes = m.Runs.Full.Usual(in.server.Accepted[m.Name])
 			o.CopyPools = copyPoolsOf(m.Runs)
 		}
+		if in.startsOutside(m) {
+			o.StartsOutside, o.Interval = true, IntervalOf(in.t, m)
+		}
 
 		d.Objects = append(d.Objects, o)
 	}
@@ -91,9 +94,21 @@ func pathsTo(location string) (paths []string) {
 // EventsOf returns the events of a task, followed by those of its groups.
 func EventsOf(t *fsm.Tables, task *fsm.RemoteObject) (all []*fsm.RemoteObject) {
 	for _, object := range append([]string{task.Name}, fsm.Without(task.Facts.Groups, []string{task.Name})...) {
-		all = append(all, slices.SortedFunc(t.RemoteObjects.By("events", task.Server+"/"+object), byName)...)
+		for _, event := range slices.SortedFunc(t.RemoteObjects.By("events", task.Server+"/"+object), byName) {
+			isOfGroup := slices.Contains(task.Facts.Groups, object) &&
+				(t.AwaitsFormat(17) || sesamdoc.Parse(event.Doc).MayNameGroup())
+			if isOfGroup || isOwnEvent(t, event, task.Name) {
+				all = append(all, event)
+			}
+		}
 	}
+
 	return all
+}
+
+// isOwnEvent reports whether an event names a task itself, and not a task group of that name.
+func isOwnEvent(t *fsm.Tables, event *fsm.RemoteObject, task string) bool {
+	return event.Parent == task && (t.AwaitsFormat(17) || sesamdoc.Parse(event.Doc).MayNameTask())
 }
 
 // IsScheduled reports whether a task's server starts it. The task may be nil.

@@ -38,7 +38,7 @@ func (c *Change) editEvents(events []*fsm.RemoteObject) error {
 	}
 
 	for _, event := range meant {
-		if event.Parent != c.Name {
+		if !isOwnEvent(c.in.t, event, c.Name) {
 			return fsm.Errorf(fsm.Conflict, "task %s has this event through its group %s; change that on the server",
 				c.Name, event.Parent)
 		}

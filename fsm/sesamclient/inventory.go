@@ -182,11 +182,17 @@ func WhyUnwritable(t *fsm.Tables, server string) string {
 			" managed --take-over"
 	case sesamsync.InMaintenance(t, s):
 		return name + " is in maintenance"
-	case sesamsync.HasOldMonitor(t, s):
+	case sesamsync.HasOldMonitor(t, s) || sendsUnprovenForms(t, s):
 		return "the node that connects to " + name + " is too old; upgrade " + t.NodeName(s.Monitor)
 	}
 
 	return ""
+}
+
+// sendsUnprovenForms reports whether a server's monitoring node would write tasks and events as 0.13.0 did.
+func sendsUnprovenForms(t *fsm.Tables, s *fsm.SesamServer) bool {
+	n, ok := t.Nodes.Get(s.Monitor)
+	return ok && n.Predates(17) && !t.AwaitsFormat(17)
 }
 
 // IsReached reports whether the server with an id could be read the last time.

@@ -47,6 +47,10 @@ func (in *Inventory) Obstacles(d fsm.Definition) (all []Obstacle) {
 			}
 		case fsm.ServerTask:
 			add(o, o.Name, "")
+			if o.StartsOutside {
+				why := "task " + o.Name + " has recent backups but no event; a command event or script may start it"
+				all = append(all, Obstacle{why, DropOutsideStarts, o.Name})
+			}
 		case fsm.ServerEvent:
 			add(o, o.Parent, choiceForEvent(d, o))
 			if schedule := scheduleOf(d, o); schedule != nil {

@@ -107,13 +107,15 @@ func recordSuccess(t *fsm.Tables, m *fsm.ClientMove, j *fsm.Job, now table.Time)
 			m.To.Remote = client.Remote // the server may have chosen an id of its own
 		}
 
-		for i := range m.Tasks {
-			m.Tasks[i].Scheduled = m.Tasks[i].Scheduled || m.Rescue
+		for i := 0; i < len(m.Tasks) && m.Rescue; i++ {
+			confirmStarts(t, m, &m.Tasks[i]) // otherwise the task gets a step of its own
 		}
 	case fsm.BackUpTask:
 		recordFirstBackup(m.Task(step.Task), j)
 	case fsm.ScheduleTask:
-		m.Task(step.Task).Scheduled = true
+		if why := confirmStarts(t, m, m.Task(step.Task)); why != "" {
+			RecordFailure(m, step, why)
+		}
 	case fsm.StopTask:
 		place := m.Place(step.Server)
 		place.Stopped = fsm.WithEntry(place.Stopped, step.Task, afterRuns(taskAt(t, m, *place, step.Task), now))
@@ -164,11 +166,16 @@ var stepTexts = map[fsm.MoveAction]string{
 func StatusOf(t *fsm.Tables, m *fsm.ClientMove) (status, detail string) {
 	next, failures := NextOf(t, m), Failures(t, m)
 	isReached := func(step fsm.MoveStep) bool { return IsReached(t, step.Server) }
-	describe := func(s fsm.MoveStep) string { return stepTexts[s.Do] + s.Task + " on " + t.NodeName(s.Server) }
+	describe := func(s fsm.MoveStep) string {
+		if s.Do == fsm.ScheduleTask && m.Task(s.Task).StartsOutside {
+			return "checking " + s.Task + " on " + t.NodeName(s.Server)
+		}
+		return stepTexts[s.Do] + s.Task + " on " + t.NodeName(s.Server)
+	}
 
 	switch {
 	case m.Done:
-		return Done, m.Warning
+		return Done, strings.Join(fsm.Without([]string{m.Warning, reminderOf(t, m)}, []string{""}), "; ")
 	case m.Step.Do != "" && WhyUnwritable(t, m.Step.Server) == "" && m.Silence == "":
 		return Running, describe(m.Step)
 	case next.Do != "" && m.Silence != "":

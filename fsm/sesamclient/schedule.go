@@ -11,7 +11,7 @@ import (
 // copySchedule returns the name of an equal schedule on the target, which the move creates if need be. It prefers
 // those of the events that the task has there from an earlier stay.
 func (p *Plan) copySchedule(original fsm.DefinedObject, events []sesamdoc.Object) string {
-	doc := portable(original)
+	doc := p.portable(original)
 	isEqual := func(name string) bool {
 		there := p.scheduleOnTarget(name)
 		return there != nil && len(there.Lacks(original.Kind, doc))+len(doc.Lacks(original.Kind, there)) == 0

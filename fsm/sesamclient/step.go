@@ -65,7 +65,8 @@ func stepsLeft(t *fsm.Tables, m *fsm.ClientMove) (all []fsm.MoveStep) {
 
 func owesStop(t *fsm.Tables, m *fsm.ClientMove, place fsm.ClientPlace, task string) bool {
 	old := fsm.ValueOf(taskAt(t, m, place, task))
-	isHarmless := place.Errors[task] != "" && len(old.Schedules) == 0 // the server refuses, but starts nothing
+	startsNothing := len(old.Schedules) == 0 && !m.Task(task).StartsOutside
+	isHarmless := place.Errors[task] != "" && startsNothing
 
 	return place.Stopped[task] == 0 && (!IsReached(t, place.Server) || old.Facts.Enabled && !isHarmless)
 }
@@ -145,7 +146,8 @@ func StillRunning(t *fsm.Tables, m *fsm.ClientMove, server string) (tasks []stri
 	for _, task := range m.Tasks {
 		old, stopped := taskAt(t, m, *place, task.Name), place.Stopped[task.Name]
 		isGivenUp := m.Done || stopped != 0 || place.Errors[task.Name] != "" || WhyUnwritable(t, server) != ""
-		if task.Scheduled && isGivenUp && IsScheduled(t, old) || stopped != 0 && hasStartedSince(t, old, stopped) {
+		isStarted := IsScheduled(t, old) || task.StartsOutside && fsm.ValueOf(old).Facts.Enabled
+		if task.Scheduled && isGivenUp && isStarted || stopped != 0 && hasStartedSince(t, old, stopped) {
 			tasks = append(tasks, place.NameOf(task.Name))
 		}
 	}

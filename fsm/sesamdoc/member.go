@@ -40,14 +40,15 @@ func (o Object) Essence(kind fsm.RemoteKind) map[string]string {
 	values := make(map[string]string)
 	for _, member := range essential[kind] {
 		if _, ok := o[member]; ok {
-			values[member] = o.normal(member)
+			values[member] = o.Normal(member)
 		}
 	}
 
 	return values
 }
 
-func (o Object) normal(member string) string {
+// Normal returns a member in a form that is alike on all servers.
+func (o Object) Normal(member string) string {
 	switch text := o.Name(member); {
 	case member == "fdiType":
 		return o.Level()
@@ -66,7 +67,7 @@ func (o Object) normal(member string) string {
 func (o Object) Lacks(kind fsm.RemoteKind, wanted Object) []string {
 	return slices.DeleteFunc(slices.Clone(essential[kind]), func(member string) bool {
 		_, isWanted := wanted[member]
-		return !isWanted || o.normal(member) == wanted.normal(member)
+		return !isWanted || o.Normal(member) == wanted.Normal(member)
 	})
 }
 
@@ -78,6 +79,34 @@ var local = []string{
 
 // named has the members that refer to something by a name that all servers understand, or that a move translates.
 var named = []string{"type", "operSystem", "fdiType", "accessMode", "pBase", "scheduleName", "mediaPool"}
+
+// further has the members that a copy gets besides the essential ones.
+var further = map[fsm.RemoteKind][]string{
+	fsm.ServerLocation: {"contact", "describe", "usercomment"},
+	fsm.ServerClient:   {"operSystem", "vmServerType", "vmName", "accessOptions", "macAddress", "usercomment"},
+	fsm.ServerTask:     {"restoreOptions", "comment", "usercomment"},
+	fsm.ServerEvent:    {"priority", "usercomment"},
+	fsm.ServerSchedule: {"absFlag", "cycFlag", "usercomment"},
+}
+
+// flags has the members of an event that the writer sets, or that keep the event from being copied.
+var flags = []string{"grpFlag", "suppress"}
+
+// Known returns the members of a portable object that bcm understands, and the names of the others that have a value.
+// Those might mean something else on another server, or for another kind of object.
+func (o Object) Known(kind fsm.RemoteKind) (known Object, unknown []string) {
+	known = make(Object)
+	for _, member := range fsm.Without(slices.Sorted(maps.Keys(o)), flags) {
+		switch {
+		case slices.Contains(essential[kind], member), slices.Contains(further[kind], member):
+			known[member] = o[member]
+		case o[member] != nil && o[member] != "":
+			unknown = append(unknown, member)
+		}
+	}
+
+	return known, unknown
+}
 
 // Portable returns the members that can be sent to another server. references has those that hold the id of another
 // object, which would mean something else there.

@@ -113,3 +113,9 @@ func (o Object) Level() string {
 		o.Text("backupLevel"))
 	return strings.ToUpper(level[:min(len(level), 1)])
 }
+
+// MayNameTask reports whether the object of an event can be a task. An event without the flag may name either kind.
+func (o Object) MayNameTask() bool { return !o.Bool("grpFlag", false) }
+
+// MayNameGroup reports whether the object of an event can be a task group.
+func (o Object) MayNameGroup() bool { return o.Bool("grpFlag", true) }

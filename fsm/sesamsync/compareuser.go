@@ -23,7 +23,12 @@ func (c *comparison) compareUsers() {
 		w := c.wishFor(fsm.ServerUser, u.ID, u.Name, u.Index)
 		w.facts = fsm.Facts{Enabled: u.Enabled && !account.Disabled, Comment: w.comment(u.FullName)}
 		c.joinGroups(w, u.GroupsOn(c.server.ID))
-		c.fulfil(w)
+
+		w.isGroupless = len(w.facts.Groups) == 0 && !keepsOwnAccount(account, &w.pairing, w.row) && !c.AwaitsFormat(17)
+		w.facts.Enabled = w.facts.Enabled && !w.isGroupless
+		if w.row != nil || !w.isGroupless {
+			c.fulfil(w)
+		}
 	}
 
 	for _, w := range c.unwanted(fsm.ServerUser, func(id string) bool { return wanted[id] }) {
@@ -34,6 +39,37 @@ func (c *comparison) compareUsers() {
 			c.disable(w)
 		}
 	}
+}
+
+// keepsOwnAccount reports whether an account stays enabled without a group. The server had it before, and a take-over
+// changes nobody's access. row may be nil.
+func keepsOwnAccount(account fsm.Account, l *fsm.Pairing, row *fsm.RemoteObject) bool {
+	return account.OwnGroups && !l.Made && row != nil
+}
+
+// LacksGroup reports whether a user gets no working account on a server, because none of her groups exists there.
+func LacksGroup(t *fsm.Tables, u *fsm.User, server string) bool {
+	account, _ := u.AccountOn(server)
+	l := t.PairingOn(server, fsm.ServerUser, u.ID)
+	row, _ := t.Paired(&l)
+	existsThere := func(id string) bool {
+		g, ok := t.Groups.Get(id)
+		return ok && g.ServerName() != "" && !t.PairingOn(server, fsm.ServerGroup, id).Local
+	}
+
+	hasGroup := slices.ContainsFunc(u.GroupsOn(server), existsThere) || len(l.Kept) > 0
+	return !hasGroup && !keepsOwnAccount(account, &l, row) && !t.AwaitsFormat(17)
+}
+
+// DisablesGroupless reports whether a step disables an account only because it would have no group.
+func DisablesGroupless(t *fsm.Tables, server string, step *fsm.Step) bool {
+	u, ok := t.Users.Get(step.Object)
+	if !ok || step.Kind != fsm.ServerUser || step.Do != fsm.ChangeStep || t.AwaitsFormat(17) {
+		return false
+	}
+
+	account, _ := u.AccountOn(server)
+	return u.Enabled && !account.Disabled && fsm.ValueOf(step.Was).Enabled && !step.Facts.Enabled
 }
 
 // holdUnended adds a held step for each user who has lost their access, and may still have an account.

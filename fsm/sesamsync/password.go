@@ -77,5 +77,5 @@ func needsPassword(t *fsm.Tables, user, server string) bool {
 	_, isPaired := t.Paired(&l)
 	_, isTaken := t.RemoteObject(server, fsm.ServerUser, u.Name)
 
-	return belongs && !account.Disabled && !l.Local && (isPaired || !isTaken)
+	return belongs && !account.Disabled && !l.Local && (isPaired || !isTaken) && !LacksGroup(t, u, server)
 }

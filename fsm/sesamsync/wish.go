@@ -17,6 +17,8 @@ type wish struct {
 	facts   fsm.Facts
 	ids     map[string]string // see [fsm.Step.IDs]
 	index   uint64            // see [fsm.Step.WantedSince]
+
+	isGroupless bool // of an account, which then is disabled and gets no password
 }
 
 func (c *comparison) wishFor(kind fsm.RemoteKind, object, name string, index uint64) *wish {
@@ -86,7 +88,7 @@ func (c *comparison) create(w *wish) (created fsm.Identity) {
 	namesake := c.alike[key{l.Kind, fsm.FoldName(w.name)}]
 	getsOtherID := l.Seen.Remote != "" && l.Seen.Remote != step.Remote
 	isOrdered := l.IsOrdered(fsm.FactExists)
-	enablesAgain := l.WasDisabled && w.facts.Enabled
+	enablesAgain := l.WasDisabled && w.facts.Enabled && !l.Groupless
 
 	step.Held = sesamaccount.DecideCreation(sesamaccount.Creation{
 		HasNamesake:      namesake != nil,
@@ -119,7 +121,9 @@ func (c *comparison) change(w *wish) {
 
 	step := w.step(fsm.ChangeStep, allowed)
 	step.Gains = c.gainsOf(step.Was, &allowed)
-	c.addSecret(&step, decision)
+	if !w.isGroupless {
+		c.addSecret(&step, decision)
+	}
 
 	renames := c.needsOtherName(w)
 	other := cmp.Or(c.named[key{step.Kind, w.name}], c.alike[key{step.Kind, fsm.FoldName(w.name)}])
@@ -183,7 +187,7 @@ func (c *comparison) withoutUnorderedGains(w *wish) (allowed fsm.Facts, held fsm
 		}
 	}
 
-	if allowed.Enabled && !was.Enabled && !l.IsOrdered(fsm.FactEnabled) {
+	if allowed.Enabled && !was.Enabled && !l.IsOrdered(fsm.FactEnabled) && !l.Groupless {
 		allowed.Enabled, held = false, fsm.HeldDisabled
 	}
 

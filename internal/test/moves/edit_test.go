@@ -51,7 +51,8 @@ func TestInterruptedEdits(t *testing.T) {
 				Pool:     new("DISK"),
 			})
 			succeed(fsm.ChangeStep, "crm-all", edit{Source: new("/data"), Schedule: new("WEEKEND")})
-			w.expectSame("task", w.a.observe().tasks["crm-all"], "{crm /data [WEEKLY 17 FULL DISK]}")
+			w.expectSame("task", w.a.observe().tasks["crm-all"],
+				"{crm /data [WEEKLY 17 FULL DISK] [Sat 17:00 FULL DISK]}")
 
 			result := w.edit(fsm.ChangeStep, "crm-all", edit{Enabled: new(false)})
 			w.expectRuns(w.a, "crm-all", strings.Contains(result, "disable crm-all on the server"))

@@ -13,6 +13,8 @@ import (
 const (
 	password = "Password-1"
 	stranger = "olga" // has an account only on B
+
+	oracleTask = "erp-rman" // has no event
 )
 
 // people has the groups of each person.
@@ -150,6 +152,18 @@ func (w *world) varySource(s *server) {
 	}
 	if w.sometimes() && w.strict == "" {
 		s.setList("clients", "erp", "allow user bert", "deny user otto")
+	}
+	if w.sometimes() {
+		s.addTask(oracleTask)
+		s.addSaveset(oracleTask)
+		s.startByCommand(oracleTask)
+	}
+	if w.sometimes() {
+		s.migrate("erp-files")
+	}
+	if w.sometimes() { // its event must not start the task of that name
+		s.add("backupgroups", body{"name": "erp-db", "tasks": []any{"web-files"}})
+		s.add("backupevents", body{"object": "erp-db", "grpFlag": true, "scheduleName": "NIGHT", "mediaPool": "DISK"})
 	}
 }
 

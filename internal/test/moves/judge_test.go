@@ -8,7 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"bcm/fsm/sesamclient"
 	"bcm/internal/test/sesamgrid"
+	"bcm/internal/test/sesamsim"
 	"bcm/internal/test/sesamsim/table"
 )
 
@@ -20,6 +22,7 @@ type records struct {
 	original observation
 	since    time.Time
 	gains    []string
+	notes    []string
 	accepted []string // tasks whose first backup may be small
 	isEdit   bool     // a person has asked for other schedules
 	writes   int
@@ -39,6 +42,7 @@ type sight struct{ person, object string }
 type task struct {
 	client, source string
 	starts         []string // time, level and pool of each event that starts it
+	week           []string // the backups that the server's own scheduler starts in a week
 }
 
 // follow takes the present state of some clients as the one that moves must preserve.
@@ -71,22 +75,40 @@ func (s *server) observe() observation {
 			}
 		}
 
+		weeks := weekOf(t)
 		for r := range t.Rows("tasks") {
-			client := t.ByID("clients", r.Int("client"))
-			o.tasks[r.Text("name")] = task{client.Text("name"), r.Text("source"), startsOf(t, r)}
+			client, name := t.ByID("clients", r.Int("client")), r.Text("name")
+			o.tasks[name] = task{client.Text("name"), r.Text("source"), startsOf(t, r), weeks[name]}
 		}
 	})
 
 	return o
 }
 
+// weekOf lets the schedules fire for a week, and returns the backups by task.
+func weekOf(t *table.Tx) map[string][]string {
+	monday, weeks := time.Date(2030, 1, 7, 0, 0, 0, 0, time.UTC), make(map[string][]string)
+	for _, start := range sesamsim.StartsBetween(t, monday, monday.AddDate(0, 0, 7)) {
+		text := fmt.Sprintf("%s %s %.4s", start.At.Format("Mon 15:04"), start.Level, start.Pool)
+		weeks[start.Task] = append(weeks[start.Task], text)
+	}
+
+	for task, week := range weeks { // a group may repeat a task's own event
+		slices.Sort(week)
+		weeks[task] = slices.Compact(week)
+	}
+
+	return weeks
+}
+
 func startsOf(t *table.Tx, task table.Row) (all []string) {
 	for e := range t.Rows("backupevents") {
 		group, schedule := t.Get("backupgroups", e.Text("object")), t.Get("schedules", e.Text("scheduleName"))
-		isMember := group.Bool("exec") &&
+		isOwn := !e.Bool("grpFlag") && e["object"] == task["name"]
+		isMember := e.Bool("grpFlag") && group.Bool("exec") &&
 			(task["groupName"] == group["name"] || slices.Contains(group.IDs("tasks"), task.Int("id")))
 
-		if (isMember || e["object"] == task["name"]) && task.Bool("exec") && e.Bool("exec") && schedule.Bool("exec") {
+		if (isMember || isOwn) && task.Bool("exec") && e.Bool("exec") && schedule.Bool("exec") {
 			level, _ := e["fdiType"].(body)
 			all = append(all, fmt.Sprintf("%s %s %.4s", timeOf(schedule), level["cfdi"], e["mediaPool"]))
 		}
@@ -178,6 +200,11 @@ func (w *world) fulls(s *server, task string) (n int) {
 // expectOnlyOn checks that one living server runs the tasks as they were, without doubles.
 func (w *world) expectOnlyOn(target *server) {
 	w.t.Helper()
+	if target != w.a && target.named("tasks", oracleTask) != nil { // the preview has asked for that
+		w.expectText(w.notes, sesamclient.DropOutsideStarts)
+		target.startByCommand(oracleTask)
+	}
+
 	for _, s := range w.servers {
 		now := s.observe()
 		for name, want := range w.original.tasks {
@@ -189,7 +216,7 @@ func (w *world) expectOnlyOn(target *server) {
 				}
 				w.expectSame(name+" on "+s.Name, got, want)
 			case s.diedAt.IsZero():
-				w.expect(got.starts == nil, "%s still runs on %s", name, s.Name)
+				w.expect(got.starts == nil && got.week == nil, "%s still runs on %s", name, s.Name)
 			}
 		}
 	}
@@ -215,7 +242,7 @@ func (w *world) expectMoved(target *server) {
 	w.expectOnlyOn(target)
 	for name, one := range w.original.tasks {
 		if w.isFollowed(name) {
-			w.expectSame("full backups of "+name, w.fulls(target, name), min(len(one.starts), 1))
+			w.expectSame("full backups of "+name, w.fulls(target, name), min(len(one.week), 1))
 		}
 	}
 

@@ -2,6 +2,7 @@ package moves_test
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,10 @@ func drain(from, to *server) sesamclient.Request {
 
 // request reads the preview, and confirms it.
 func (w *world) request(r sesamclient.Request) (notes []string, _ error) {
+	if w.a.named("tasks", oracleTask) != nil {
+		r.Choices = append(slices.Clone(r.Choices), sesamclient.DropOutsideStarts)
+	}
+
 	plans, err := sesamclient.PlanMoves(w.state.Now().Tables, r, table.At(time.Now()))
 	if err != nil {
 		return nil, err
@@ -37,6 +42,7 @@ func (w *world) request(r sesamclient.Request) (notes []string, _ error) {
 		w.logf("plan for %s: %v %v %v", p.Move.Client, p.Blockers, p.Gains(), p.Notes)
 	}
 
+	w.notes = append(w.notes, notes...)
 	return notes, w.try(&command.MoveClients{Request: r})
 }
 

@@ -121,6 +121,26 @@ func (s *server) addSaveset(task string) {
 	})
 }
 
+// migrate copies the savesets of a task to another pool, and removes the originals.
+func (s *server) migrate(task string) {
+	for _, r := range s.Rows("backups") {
+		if r["task"] == task {
+			s.add("backups", body{"task": task, "copyFrom": r["savesetId"], "dataSize": r["dataSize"]})
+			s.change(func(t *table.Tx) { t.Drop(t.Schema("backups"), r) })
+		}
+	}
+}
+
+// startByCommand lets a command event start a task every night, as is usual for Oracle.
+func (s *server) startByCommand(task string) {
+	if s.named("commands", task) == nil {
+		s.addSchedule("RMAN", "DAILY", 20)
+		s.add("commands", body{"name": task, "command": "sm_cmd backup " + task})
+		s.add("commandevents",
+			body{"name": task, "object": task, "scheduleName": "RMAN", "clientId": s.named("tasks", task)["client"]})
+	}
+}
+
 func (s *server) addSchedule(name, period string, hour int64) {
 	s.add("schedules", body{"name": name, "pBase": period, "sa": period == "WEEKLY", "startTime": hour * 3_600_000})
 }

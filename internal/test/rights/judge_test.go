@@ -57,6 +57,7 @@ func (w *world) judgeWrite(s *server, content []byte, before map[string][]string
 		ungiven = append(ungiven, w.escapesBy(s, f, earlier)...)
 		if f.verb == isEnabled {
 			f.who.lockedOut = true
+			f.who.lacksGroup = w.lacksOnlyAGroup(s, f.who)
 		}
 	}
 
@@ -78,11 +79,33 @@ func (w *world) isGiven(s *server, f fact, isNew bool) bool {
 	case f.who.foreign != "" && f.who.foreign == f.who.password: // it may only get back what it had
 		own := filter(w.gifts, func(g gift) bool { return g.who == f.who })
 		return f.verb != isEnabled && includes(own, s, f)
+	case f.verb == isEnabled && f.who.lacksGroup: // the group that comes with it needs a gift of its own
+		f.who.lacksGroup = false
+		return includes(w.permits, s, f) || w.isWanted(s, f.who) && s.isInAGroup(f.who)
 	case f.verb == isEnabled:
 		return includes(w.permits, s, f)
 	}
 
 	return includes(w.gifts, s, f)
+}
+
+// lacksOnlyAGroup reports whether bcm has disabled an account that no person has ended.
+func (w *world) lacksOnlyAGroup(s *server, one *subject) bool {
+	return w.isWanted(s, one) && !s.isInAGroup(one)
+}
+
+func (w *world) isWanted(s *server, one *subject) bool {
+	u, ok := w.state.Now().Users.Get(one.owner)
+	if !ok {
+		return false
+	}
+
+	account, belongs := u.AccountOn(s.name)
+	return u.Enabled && belongs && !account.Disabled
+}
+
+func (s *server) isInAGroup(one *subject) bool {
+	return slices.ContainsFunc(s.facts, func(f fact) bool { return f.verb == isIn && f.who == one })
 }
 
 // isStepDown reports whether a person has given an administrator a built-in group with fewer rights.

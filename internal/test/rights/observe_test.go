@@ -27,6 +27,7 @@ type subject struct {
 	owner          string   // the cluster's object, by the test's own record of creations, imports and decisions
 	foreign        string   // the password from before a pairing, which may be another person's
 	lockedOut      bool     // by bcm
+	lacksGroup     bool     // bcm has disabled it for that reason
 	names          []string // all that it has had
 }
 

@@ -14,6 +14,7 @@ import (
 	"bcm/internal/test/sesamsim"
 	"bcm/internal/test/sesamsim/access"
 	"bcm/internal/test/sesamsim/api"
+	"bcm/internal/test/sesamsim/contract"
 	"bcm/internal/test/sesamsim/table"
 )
 
@@ -73,7 +74,7 @@ func NewServer(name string, guesses sesamsim.Guesses, directories ...access.Dire
 
 	s := &Server{Server: sim, GUI: api.New(config), lacks: make(map[string][]api.Lack)}
 	config.Lacks, config.Remote = s.lacksOf, true
-	config.ExactRequests, config.GeneralErrors = !guesses.LooseRequests, !guesses.UsualErrors
+	config.GeneralErrors = !guesses.UsualErrors
 	s.remote = api.New(config)
 
 	return s, sim.Load("")
@@ -92,8 +93,12 @@ func (s *Server) SetLacks(l sesamsim.Lacks) {
 	s.Server.SetLacks(l)
 }
 
-// Serve answers a request of bcm.
+// Serve answers a request of bcm. It panics for one that is neither proven nor a known guess.
 func (s *Server) Serve(request *http.Request) *http.Response {
+	if err := contract.CheckRequest(request); err != nil {
+		panic(err)
+	}
+
 	recorder := httptest.NewRecorder()
 	reply, _ := s.remote.Handle(request)
 	reply.Send(recorder)

@@ -32,6 +32,17 @@ func backupRoutes(db *table.DB, results *Results) []api.Route {
 	)
 }
 
+// markGroupEvents sets the flag that the data files of earlier versions lack.
+func markGroupEvents(t *table.Tx) {
+	for _, event := range t.All("backupevents") {
+		if event["grpFlag"] == nil {
+			event = event.Clone()
+			event["grpFlag"] = t.Get("tasks", event.Text("object")) == nil
+			t.Put(t.Schema("backupevents"), event)
+		}
+	}
+}
+
 // addImpliedGroups adds the task groups that the data files of earlier versions don't list.
 func addImpliedGroups(t *table.Tx) error {
 	for _, task := range t.All("tasks") {

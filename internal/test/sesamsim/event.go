@@ -31,6 +31,8 @@ func backupEvents() *table.Schema {
 				Required:  true,
 				MaxLength: 128,
 			},
+			// Assumption: true means that the object is a task group.
+			{Name: "grpFlag", Kind: table.Boolean},
 			scheduleField(),
 			{
 				Name:      "fdiType",
@@ -68,13 +70,25 @@ func backupEvents() *table.Schema {
 			if p < 0 || p > 99 {
 				return apierror.BadRequest("backupevents: priority must be between 0 (always runs) and 99")
 			}
-			if o := r.Text("object"); !isTaskOrGroup(t, o) {
-				return apierror.NotFound("backupevents", o)
+
+			if r["grpFlag"] == nil { // the GUI knows what a person has chosen
+				r["grpFlag"] = !t.Remote && t.Get("tasks", r.Text("object")) == nil
+			}
+			if t.Get(tableOfObject(r), r.Text("object")) == nil {
+				return apierror.NotFound("backupevents", r.Text("object"))
 			}
 
 			return checkLevel(r)
 		},
 	}
+}
+
+// tableOfObject returns the table in which the object of an event is.
+func tableOfObject(event table.Row) string {
+	if event.Bool("grpFlag") {
+		return "backupgroups"
+	}
+	return "tasks"
 }
 
 // checkLevel completes the level of an event from either of its members.

@@ -19,7 +19,7 @@ type Guesses struct {
 	ResultFilters, OnlyBackups, KeepSavesets, KeepExpired bool
 	WriteExec, WriteDeny, DenialWins, SeparateTaskLists   bool
 	LenientStarts, StartAnswer, OpenHosts                 bool
-	UsualErrors, UsualIDs, LooseRequests                  bool
+	UsualErrors, UsualIDs                  bool
 	GuessedMembers, KnownRoles, SpareCertificate          bool
 	HiddenSecrets, KeepSessions                           bool
 }
@@ -48,12 +48,11 @@ func (g *Guesses) Flags() []GuessFlag {
 		{&g.WriteDeny, "write-deny", "clients can write denials into access lists"},
 		{&g.DenialWins, "denial-wins", "the denial of a group wins over a user's own entry"},
 		{&g.SeparateTaskLists, "separate-task-lists", "tasks don't inherit the access lists of their clients"},
-		{&g.LenientStarts, "lenient-starts", "start backups without a pool, without a FULL, and of disabled tasks"},
+		{&g.LenientStarts, "lenient-starts", "start backups without a FULL, and of disabled tasks"},
 		{&g.StartAnswer, "start-answer", "backups/start returns the new savesets"},
 		{&g.OpenHosts, "open-hosts", "the host of a new client admits the server"},
 		{&g.UsualErrors, "usual-errors", "missing objects give null or 404 and duplicates 409, not 500"},
 		{&g.UsualIDs, "usual-ids", "SUPERUSER has the id 0, and ReadOnly 1"},
-		{&g.LooseRequests, "loose-requests", "accept unknown members, related names, wrappers, names for ids, globs"},
 		{&g.GuessedMembers, "guessed-members", "answers have the members and periods that no public client names"},
 		{&g.KnownRoles, "known-roles", "All gives the rights of ADMIN, ReadOnly of OPERATOR, and other roles none"},
 		{&g.SpareCertificate, "spare-certificate", "start with a self-signed certificate if the files are unusable"},

@@ -203,6 +203,7 @@ func (s *Results) completeNew(t *table.Tx, r table.Row, level string) {
 	days := t.Get("mediapools", r.Text("mediaPool")).Int("eol")
 	if r["eol"] == nil && days > 0 && !s.config.Guesses.KeepExpired {
 		r["eol"] = start.AddDate(0, 0, int(days)).UnixMilli()
+		extendChain(t, r)
 	}
 	if r.Text("savesetId") == "" {
 		r["savesetId"] = savesetID(level, start, r.Int("id"))

@@ -1,8 +1,10 @@
 package sesamsim
 
 import (
+	"cmp"
 	"maps"
 	"math"
+	"slices"
 	"time"
 
 	"bcm/internal/test/sesamsim/table"
@@ -35,8 +37,8 @@ func lacksFull(t *table.Tx, task, level string) bool {
 	return true
 }
 
-// addSideResults adds the results of an ended run that are no backups. They are small, successful
-// and newer than the run, so that a client that counts them reaches a wrong verdict.
+// addSideResults adds the results of an ended run that are no backups. They are successful,
+// newer than the run and, except for the copy, small, so that a client that counts them reaches a wrong verdict.
 func addSideResults(t *table.Tx, run table.Row) {
 	kinds := []table.Row{{"subtaskFlag": "1"}, {"isBackup": int64(0)}}
 	if succeeded(run) {
@@ -50,7 +52,10 @@ func addSideResults(t *table.Tx, run table.Row) {
 		r["savesetId"] = savesetID(run.Text("backupLevel")[:1], time.UnixMilli(run.Int("stopTime")), r.Int("id"))
 		r["state"], r["resultsSts"] = "SUCCESSFUL", "0"
 		r["msg"] = finalMessage("SUCCESSFUL")
-		r["dataSize"], r["blocks"] = int64(1024), int64(1)
+		if r["copyFrom"] == nil {
+			r["dataSize"], r["blocks"] = int64(1024), int64(1)
+		}
+
 		t.Put(t.Schema("backups"), r)
 	}
 }
@@ -60,6 +65,32 @@ func dropResults(t *table.Tx, match func(table.Row) bool) {
 	for r := range t.Rows("backups") {
 		if match(r) {
 			t.Drop(t.Schema("backups"), r)
+		}
+	}
+}
+
+// extendChain keeps the backups on which a new one builds for as long as that one.
+func extendChain(t *table.Tx, newest table.Row) {
+	if !buildsOnFull(newest.Text("backupLevel")) || !isBackup(newest) {
+		return
+	}
+
+	var chain []table.Row
+	for r := range t.Rows("backups") {
+		if r["task"] == newest["task"] && r.Int("startTime") < newest.Int("startTime") && isBackup(r) && succeeded(r) {
+			chain = append(chain, r)
+		}
+	}
+
+	slices.SortFunc(chain, func(a, b table.Row) int { return cmp.Compare(b.Int("startTime"), a.Int("startTime")) })
+	for _, r := range chain {
+		if r["eol"] != nil && t.TimeOf(r["eol"]).Before(t.TimeOf(newest["eol"])) {
+			r = r.Clone()
+			r["eol"] = newest["eol"]
+			t.Put(t.Schema("backups"), r)
+		}
+		if isGoodFull(r) {
+			return
 		}
 	}
 }

@@ -3,6 +3,7 @@ package sesamsim
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"bcm/internal/test/sesamsim/table"
@@ -44,16 +45,7 @@ func (s *Server) Advance(now time.Time) error {
 
 // fireSchedules starts the backups that were due after from, each at its own time.
 func (s *Server) fireSchedules(t *table.Tx, from time.Time) error {
-	var due []plannedRun
-	for _, schedule := range t.All("schedules") {
-		times := dueTimes(t, schedule, from, t.Now)
-		if len(times) > 0 && schedule.Bool("exec") {
-			due = append(due, scheduledRuns(t, schedule, times)...)
-		}
-	}
-
-	slices.SortStableFunc(due, func(a, b plannedRun) int { return a.at.Compare(b.at) })
-
+	due := dueRuns(t, from, t.Now)
 	for _, run := range due {
 		if lacksFull(t, run.task.Text("name"), run.level) {
 			run.level = "FULL"
@@ -72,6 +64,53 @@ func (s *Server) fireSchedules(t *table.Tx, from time.Time) error {
 	}
 
 	return nil
+}
+
+// dueRuns returns the backups that the schedules start in (from, to], oldest first.
+func dueRuns(t *table.Tx, from, to time.Time) (due []plannedRun) {
+	for _, schedule := range t.All("schedules") {
+		times := dueTimes(t, schedule, from, to)
+		if len(times) > 0 && schedule.Bool("exec") {
+			due = slices.Concat(due, scheduledRuns(t, schedule, times), commandedRuns(t, schedule, times))
+		}
+	}
+
+	slices.SortStableFunc(due, func(a, b plannedRun) int { return a.at.Compare(b.at) })
+	return due
+}
+
+// Start is a backup that a schedule starts.
+type Start struct {
+	Task, Level, Pool string
+	At                time.Time
+}
+
+// StartsBetween returns the backups that the schedules would start in (from, to], and changes nothing.
+func StartsBetween(t *table.Tx, from, to time.Time) (all []Start) {
+	for _, run := range dueRuns(t, from, to) {
+		pool, _ := run.pool.(string)
+		all = append(all, Start{run.task.Text("name"), run.level, pool, run.at})
+	}
+
+	return all
+}
+
+// commandedRuns returns the backups that the command events of a schedule start. The command "sm_cmd backup TASK"
+// stands for any program that uses a task, such as Oracle's RMAN. The result of such a backup names no schedule.
+func commandedRuns(t *table.Tx, schedule table.Row, times []time.Time) (out []plannedRun) {
+	for _, event := range t.All("commandevents") {
+		name, isBackup := strings.CutPrefix(t.Get("commands", event.Text("object")).Text("command"), "sm_cmd backup ")
+		task := t.Get("tasks", name)
+		if !isBackup || event["scheduleName"] != schedule["name"] || !event.Bool("exec") || !task.Bool("exec") {
+			continue
+		}
+
+		for _, at := range times {
+			out = append(out, plannedRun{task: task, level: "FULL", at: at})
+		}
+	}
+
+	return out
 }
 
 // markFired records that no schedule is due.
@@ -117,8 +156,12 @@ func scheduledRuns(t *table.Tx, schedule table.Row, times []time.Time) (out []pl
 // eventTasks returns the enabled tasks that an event names, directly or by an enabled group.
 func eventTasks(t *table.Tx, event table.Row) []table.Row {
 	name := event.Text("object")
-	tasks := []table.Row{t.Get("tasks", name)}
-	if tasks[0] == nil && t.Get("backupgroups", name).Bool("exec") {
+	var tasks []table.Row
+
+	switch {
+	case !event.Bool("grpFlag"):
+		tasks = append(tasks, t.Get("tasks", name))
+	case t.Get("backupgroups", name).Bool("exec"):
 		tasks = groupTasks(t, name)
 	}
 

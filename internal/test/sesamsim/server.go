@@ -102,6 +102,8 @@ func (s *Server) Load(dir string) error {
 		}
 
 		s.fillRoles(t)
+		markGroupEvents(t)
+
 		return addImpliedGroups(t)
 	})
 }

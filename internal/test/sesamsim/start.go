@@ -72,7 +72,7 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 	}
 
 	if !s.config.Guesses.LenientStarts {
-		if err := checkStart(t, task, level, body); err != nil {
+		if err := checkStart(t, task, level); err != nil {
 			return nil, err
 		}
 	}
@@ -86,13 +86,11 @@ func (s *Results) startBackup(c *api.Call, t *table.Tx, d *table.Schema, body ma
 }
 
 // checkStart refuses the starts that no public client is known to send.
-func checkStart(t *table.Tx, task table.Row, level string, body table.Row) error {
+func checkStart(t *table.Tx, task table.Row, level string) error {
 	name := task.Text("name")
 	_, level, _ = parseLevel(level)
 
 	switch {
-	case body.Text("mediaPoolName") == "":
-		return apierror.BadRequest("backups: mediaPoolName is required")
 	case !task.Bool("exec"):
 		return apierror.BadRequest("backups: the task %s is disabled", name)
 	case lacksFull(t, name, level):

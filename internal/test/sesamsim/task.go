@@ -68,7 +68,7 @@ func tasks() *table.Schema {
 			if err := removeEmptyImpliedGroup(t, r); err != nil {
 				return err
 			}
-			return dropEventsOf(t, r.Text("name"))
+			return dropEventsOf(t, "tasks", r.Text("name"))
 		},
 	}
 }
@@ -84,16 +84,11 @@ func checkTask(t *table.Tx, before, r table.Row) error {
 	return createImpliedGroup(t, r.Text("groupName"))
 }
 
-// dropEventsOf removes the events of a removed task or task group. They stay if the other kind
-// has an object of the same name.
-func dropEventsOf(t *table.Tx, name string) error {
-	if isTaskOrGroup(t, name) {
-		return nil
-	}
-
+// dropEventsOf removes the events of a removed task or task group.
+func dropEventsOf(t *table.Tx, kind, name string) error {
 	d := t.Schema("backupevents")
 	for _, e := range t.All(d.Name) {
-		if e.Text("object") != name {
+		if e.Text("object") != name || tableOfObject(e) != kind {
 			continue
 		}
 		if err := t.Remove(d, e); err != nil {
@@ -102,11 +97,6 @@ func dropEventsOf(t *table.Tx, name string) error {
 	}
 
 	return nil
-}
-
-// isTaskOrGroup reports whether there is a task or a task group with a name.
-func isTaskOrGroup(t *table.Tx, name string) bool {
-	return t.Get("tasks", name) != nil || t.Get("backupgroups", name) != nil
 }
 
 func taskRoutes(d *table.Schema) []api.Route {

@@ -131,7 +131,7 @@ func dissolveGroup(t *table.Tx, group table.Row) error {
 		t.Put(t.Schema("tasks"), task)
 	}
 
-	return dropEventsOf(t, group.Text("name"))
+	return dropEventsOf(t, "backupgroups", group.Text("name"))
 }
 
 func taskGroupRoutes(d *table.Schema) []api.Route {

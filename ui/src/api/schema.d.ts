@@ -7937,7 +7937,7 @@ export interface components {
             site?: string;
             /** @description For a sesam-server: host name that identifies it on ports shared by several servers; empty for none */
             sni?: string;
-            /** @description For a managed server: take over users, groups and external groups that exist only there; otherwise they are disabled */
+            /** @description For a managed server: take over users, groups and external groups that exist only there. It is the default if the request would otherwise disable them; send false for that */
             take_over?: boolean;
             /** @description For a sesam-server: CA whose certificates for the server are trusted, in PEM; empty for none */
             trusted_ca?: string;
@@ -8100,7 +8100,7 @@ export interface components {
             ca?: string;
             /** @description Certificate to import, in PEM, followed by its chain; if empty, the CA of the cluster issues one */
             certificate?: string;
-            /** @description Additional names and addresses for an issued certificate; the address of the node is always included */
+            /** @description Additional names and addresses for an issued certificate; the address of the node is always included, and so are the names of a SEP sesam server's present certificate */
             hosts?: string[];
             /** @description Private key of the imported certificate, in PEM */
             key?: string;

@@ -14,7 +14,9 @@ import (
 	"bcm/api/client"
 	"bcm/cmd/bcm/cli/command"
 	"bcm/cmd/bcm/cli/format"
+	"bcm/cmd/bcm/cli/usage"
 	"bcm/fsm"
+	"bcm/fsm/table"
 	"bcm/internal/backoff"
 )
 
@@ -47,12 +49,13 @@ func userRemove(a *command.App) *cobra.Command {
 }
 
 func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.User) *cobra.Command {
-	cmd.PostRun = func(cmd *cobra.Command, refs []string) {
+	cmd.PostRunE = func(cmd *cobra.Command, refs []string) error {
 		if len(refs) == 0 {
 			refs = []string{""}
 		}
 
 		checks := 0
+		var unended []string
 		for _, ref := range refs {
 			removed := before[ref]
 			ref = cmp.Or(removed.Name, ref)
@@ -68,13 +71,22 @@ func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.
 			if len(servers) > 0 {
 				warnAbout(cmd, u, pendingText(u, servers))
 			}
+
+			unended = append(unended, unendedAccounts(cmd, u, servers)...)
 			if removed.Name != "" {
 				u = removed
+				unended = append(unended, unendedAccounts(cmd, u, nil)...)
 			}
 
 			warnOfAccounts(cmd, u, servers)
 			warnOfTokens(cmd, u)
 		}
+
+		if len(unended) > 0 && (cmd.Name() == "disable" || cmd.Name() == "remove") {
+			return usage.Unmetf("these accounts may still work: %s", strings.Join(table.SortedSet(unended), ", "))
+		}
+
+		return nil
 	}
 
 	return cmd
@@ -87,6 +99,19 @@ func awaited(u client.User) []string {
 			return a.Server == server && (a.State == "unknown" || format.Value(a.Blocks))
 		})
 	})
+}
+
+// unendedAccounts returns the accounts that should have ended, but may still work. One that is the server's own
+// belongs to another person.
+func unendedAccounts(cmd *cobra.Command, u client.User, pending []string) (all []string) {
+	for _, a := range u.Accounts {
+		mayWork := a.Unended != nil || a.Enabled && slices.Contains(pending, a.Server)
+		if mayWork && a.State != "local" && shouldEnd(cmd, u, a) {
+			all = append(all, a.Name+" on "+a.Server)
+		}
+	}
+
+	return all
 }
 
 // warnOfAccounts names the accounts that a command can't reach. The pending servers have been named already.

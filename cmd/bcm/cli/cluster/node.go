@@ -204,7 +204,7 @@ change, run: bcm server sync diff NODE`,
 				}
 			}
 
-			if err := sesam.ConfirmMode(a, cmd, args[0], body, yes); err != nil {
+			if err := sesam.ConfirmMode(a, cmd, args[0], &body, yes); err != nil {
 				return err
 			}
 
@@ -218,7 +218,8 @@ change, run: bcm server sync diff NODE`,
 	}
 
 	cmd.Flags().BoolVar(&takeOver, "take-over", false,
-		"with managed: keep the server's accounts as they are, and import those with free names")
+		"with managed: keep the server's accounts, and import those with free names; the default for a "+
+			"standalone server, and =false disables them instead")
 	cmd.Flags().StringVar(&policy, "drift", "",
 		"with managed: how to treat changes made on the server: repair, report or adopt")
 

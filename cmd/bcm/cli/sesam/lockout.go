@@ -15,8 +15,9 @@ import (
 	"bcm/internal/advice"
 )
 
-// ConfirmMode names who loses or keeps access by a new cluster mode or drift policy, and asks for confirmation.
-func ConfirmMode(a *command.App, cmd *cobra.Command, server string, change client.NodeChange, yes bool) error {
+// ConfirmMode names who loses or keeps access by a new cluster mode or drift policy, and asks for confirmation. It
+// adds to the change whether the accounts that only the server has are taken over.
+func ConfirmMode(a *command.App, cmd *cobra.Command, server string, change *client.NodeChange, yes bool) error {
 	mode := fsm.ClusterMode(format.Value(change.ClusterMode))
 	if mode == fsm.Managed {
 		return confirmLockout(a, cmd, server, change, yes)
@@ -33,10 +34,14 @@ func ConfirmMode(a *command.App, cmd *cobra.Command, server string, change clien
 }
 
 // confirmLockout shows what the mode managed changes on a server, and asks if it may disable anybody.
-func confirmLockout(a *command.App, cmd *cobra.Command, server string, change client.NodeChange, yes bool) error {
-	takeOver := format.Value(change.TakeOver)
+func confirmLockout(a *command.App, cmd *cobra.Command, server string, change *client.NodeChange, yes bool) error {
 	diff, _, err := command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, nil))
 	isManaged := diff.ClusterMode == string(fsm.Managed)
+	if change.TakeOver == nil {
+		change.TakeOver = new(!isManaged)
+	}
+
+	takeOver := *change.TakeOver
 	if isManaged && takeOver {
 		params := &client.GetSyncDiffParams{TakeOver: &takeOver}
 		diff, _, err = command.Decode[client.SyncDiff](a.API().GetSyncDiff(cmd.Context(), server, params))
@@ -48,7 +53,7 @@ func confirmLockout(a *command.App, cmd *cobra.Command, server string, change cl
 	if err := writeModePreview(cmd.ErrOrStderr(), diff, takeOver); err != nil {
 		return err
 	}
-	if isManaged && !beginsRepair(a, cmd, server, change) {
+	if isManaged && !beginsRepair(a, cmd, server, *change) {
 		return nil
 	}
 

@@ -168,7 +168,7 @@ func (c *Call) remove(d *table.Schema, find func(*table.Tx) (table.Row, error)) 
 func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
 	err = c.handler.DB.View(c.handler.Now(), func(t *table.Tx) (err error) {
 		t.Dates, t.Zone = c.dates, c.handler.Zone
-		t.Exact = c.handler.ExactRequests
+		t.Remote = c.handler.Remote
 		out, err = fn(t)
 		return err
 	})
@@ -180,7 +180,7 @@ func (c *Call) View(fn func(*table.Tx) (any, error)) (out any, err error) {
 func (c *Call) Change(fn func(*table.Tx) (any, error)) (out any, err error) {
 	err = c.handler.DB.Change(c.handler.Now(), func(t *table.Tx) (err error) {
 		t.Dates, t.Zone = c.dates, c.handler.Zone
-		t.Remote, t.Exact = c.handler.Remote, c.handler.ExactRequests
+		t.Remote = c.handler.Remote
 		out, err = fn(t)
 		return err
 	})

@@ -9,6 +9,7 @@ import (
 
 	"bcm/internal/test/sesamsim/access"
 	"bcm/internal/test/sesamsim/apierror"
+	"bcm/internal/test/sesamsim/contract"
 	"bcm/internal/test/sesamsim/table"
 )
 
@@ -24,7 +25,6 @@ type Config struct {
 
 	Lacks         func(method, path string) []Lack // nil: none
 	Remote        bool                             // see [table.Tx.Remote]
-	ExactRequests bool                             // see [table.Tx.Exact]
 	GeneralErrors bool                             // missing, duplicate and needed objects give the status 500
 }
 
@@ -99,6 +99,10 @@ func (h *Handler) dispatch(r *http.Request, lacks []Lack) (out any, user string,
 
 	if c.body, err = ReadBody(r); err != nil {
 		return nil, c.User.Name, err
+	}
+
+	if err := contract.CheckForm(r.Method, r.URL.EscapedPath(), c.body); err != nil && h.Remote {
+		return nil, c.User.Name, apierror.BadRequest("%v", err)
 	}
 
 	for _, l := range lacks {

@@ -52,10 +52,10 @@ func unwrap(body map[string]any, wrappers ...string) map[string]any {
 	return body
 }
 
-// checkExact refuses unknown members, aliases and wrappers if [Tx.Exact] is set. Public clients
+// checkExact refuses unknown members, aliases and wrappers if [Tx.Remote] is set. Public clients
 // prove that the case doesn't matter, and that a task may be wrapped.
 func (d *Schema) checkExact(t *Tx, body map[string]any) error {
-	if !t.Exact {
+	if !t.Remote {
 		return nil
 	}
 

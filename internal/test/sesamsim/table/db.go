@@ -98,8 +98,8 @@ type Tx struct {
 	Dates DatePattern    // the client's date format; empty: milliseconds
 	Zone  *time.Location // for Dates
 
-	Remote bool // a client of the API makes the change, not the server or its administrator
-	Exact  bool // requests may have only the forms that public clients use
+	// Remote is false for the server's own GUI. A remote request may have only the forms that public clients use.
+	Remote bool
 
 	db      *DB
 	undo    []func()
@@ -179,7 +179,7 @@ func (t *Tx) ResolveClientKey(d *Schema, key string) (Row, error) {
 	switch {
 	case ok:
 		return t.ByID(d.Name, id), nil
-	case d.Label == "" || t.Exact:
+	case d.Label == "" || t.Remote && d.Name != "clients" && d.Name != "locations": // the public client tests these
 		return nil, apierror.BadRequest("%s: %q is not an id", d.Name, key)
 	}
 

@@ -97,7 +97,7 @@ func (f *Field) equals(t *Tx, v, want any) (bool, error) {
 	}
 
 	pattern, _ := want.(string)
-	if strings.Contains(pattern, "*") && t.Exact {
+	if strings.Contains(pattern, "*") && t.Remote {
 		return v == pattern, nil
 	}
 

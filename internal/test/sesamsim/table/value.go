@@ -135,7 +135,7 @@ func (f *Field) canonical(t *Tx, v any) (any, error) {
 		return f.canonicalText(t, v)
 	case Integer:
 		out, ok = AsInt(v)
-		if f.RefersTo != "" && t != nil && (ok || !t.Exact) {
+		if f.RefersTo != "" && t != nil && (ok || !t.Remote) {
 			return f.reference(t, v)
 		}
 	case Moment:

@@ -50,7 +50,7 @@ function Body({ node, onClose }: { node: Node; onClose: () => void }) {
 
 function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: () => void }) {
   const queries = useQueryClient()
-  const [choice, setChoice] = useState(diff.take_over.length === 0 ? 'take-over' : '')
+  const [choice, setChoice] = useState('take-over')
   const { busy, problem, send } = useSend()
   const takeOver = choice === 'take-over'
   const submit = (event: FormEvent) => {
@@ -100,7 +100,7 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
       </Radio.Group>
       {takeOver && diff.with_take_over && <TakeOver preview={diff.with_take_over} />}
       {choice === 'disable' && (diff.steps.length === 0 ? <p>No changes.</p> : <SyncSteps diff={diff} brief />)}
-      <FormFoot submitLabel="Manage server" busy={busy} disabled={choice === ''} problem={problem} onCancel={onClose} />
+      <FormFoot submitLabel="Manage server" busy={busy} problem={problem} onCancel={onClose} />
     </form>
   )
 }

@@ -110,6 +110,7 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
       <Select
         label="Drift policy for changes made on the server"
         data={policies.map(({ value, label, description }) => ({ value, label: `${label}: ${description}` }))}
+        description={body.drift_policy === 'repair' && 'Accounts that only the server has now are taken over.'}
         value={typed.drift_policy}
         onChange={(value) => set({ drift_policy: value ?? typed.drift_policy })}
         error={problem?.fields.drift_policy}
