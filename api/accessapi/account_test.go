@@ -83,7 +83,8 @@ func TestSyncStatusOfUserIsSeen(t *testing.T) {
 
 	env.Decide(t, fsm.ServerUser, "b", "EVA", true)
 	wantAnswer(t, env, "GET /v1/users/eva", 200, `"sync":"in-step"`, `"remote_id":"23","state":"local"`)
-	wantAnswer(t, env, `POST /v1/users {"name":"OTTO","password":"correct horse battery"}`, 201, `"blocks":true`)
+	wantAnswer(t, env, `POST /v1/users {"name":"OTTO","groups":["Operators"],"password":"correct horse battery"}`,
+		201, `"blocks":true`)
 	wantAnswer(t, env, "GET /v1/users/admin", 200, `"state":"missing"`)
 
 	env.Must(t, "node:"+resttest.MonitorOf(t, env, "vb"),

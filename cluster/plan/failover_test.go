@@ -55,7 +55,7 @@ func TestFailoverKeepsWhatOnlyThePrimaryHas(t *testing.T) {
 		t.Errorf("%d clients share the new repository, want 2", n)
 	}
 
-	for range 10 {
+	for range 33 { // the first backup in a new repository stays for a month
 		g.now = g.now.Add(fsm.Day)
 		b := g.begin()
 		full := fsm.Outcome{Status: fsm.Succeeded, Snapshot: b.ID, Stats: fsm.Stats{Files: 20, Bytes: 2000}}
@@ -66,7 +66,7 @@ func TestFailoverKeepsWhatOnlyThePrimaryHas(t *testing.T) {
 	wantText(t, "an expired backup", g.backupRow(waiting.ID).Status, "deleted")
 	wantText(t, "the backup on s1", g.view().Condition(g.backupRow("backup-2")).Flags, fsm.FlagStranded)
 
-	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 20}}) // or it expires now
+	g.do("user:admin", &command.UpdateTask{ID: "t1", Retention: &fsm.Retention{Last: 40}}) // or it expires now
 	g.mark("s1", fsm.Online)
 	g.settle()
 	g.settle()

@@ -25,6 +25,17 @@ func markInSync(env *fsmtest.Env) {
 	env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 }
 
+// restoreUser creates a user who gets accounts.
+func restoreUser(name string) *command.CreateUser {
+	return &command.CreateUser{
+		ID:       name,
+		Name:     name,
+		Groups:   []string{fsm.RestoreUsers},
+		Password: "hash",
+		Secret:   []byte("sealed"),
+	}
+}
+
 func superuser(name, id string) fsm.Observed {
 	return fsm.Observed{Name: name, Remote: id, Facts: fsm.Facts{Enabled: true, Groups: []string{"SUPERUSER"}}}
 }
@@ -57,7 +68,7 @@ func TestNamesakeGivesNoData(t *testing.T) {
 	env.Observe(fsm.ServerUser, superuser("Ada", "9"))
 	env.MustApply("user:root", &command.ResolveConflict{Kind: fsm.ServerUser, Name: "Ada", Winner: "v1"})
 
-	if u, _ := env.View().Users.Get("ada"); len(u.Groups) > 0 {
+	if u, _ := env.View().Users.Get("ada"); len(u.Groups) > 1 {
 		t.Errorf("ada has got the groups %v", u.Groups)
 	}
 }
@@ -96,7 +107,7 @@ func TestRestoreEndsLaterAccountsUnderEachPolicy(t *testing.T) {
 	for _, policy := range []fsm.DriftPolicy{fsm.ReportDrift, fsm.AdoptDrift} {
 		env := fsmtest.WithSyncedUser(t, policy)
 		saved := env.View()
-		changeAndSync(env, &command.CreateUser{ID: "eve", Name: "eve", Password: "hash"})
+		changeAndSync(env, restoreUser("eve"))
 		markInSync(env)
 
 		restoreTo(env, saved)

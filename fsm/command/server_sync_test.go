@@ -140,7 +140,6 @@ func TestManagedServerIsSynced(t *testing.T) {
 		"disable group Tape enabled",
 		"create group Night shift",
 		"create user adm",
-		"create user aud",
 		"create user bu",
 		"create user night",
 		"create user off",

@@ -31,15 +31,7 @@ func TestRestoreFromBeforePairingsRemovesLaterUsers(t *testing.T) {
 	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), TakeOver: true})
 	saved := env.View()
 
-	create := func(name string) {
-		changeAndSync(env, &command.CreateUser{
-			ID:       name,
-			Name:     name,
-			Password: "hash",
-			Secret:   []byte("sealed"),
-		})
-	}
-
+	create := func(name string) { changeAndSync(env, restoreUser(name)) }
 	create("between")
 	env.Upgrade()
 	create("after")
@@ -62,8 +54,8 @@ func TestRestoreConvertsAnOldTakeOver(t *testing.T) {
 	restoreTo(env, saved)
 
 	u, _ := env.View().Users.Named("local")
-	if len(pendingWrites(env)) > 0 || len(u.Groups) > 0 || !u.SomeServers {
-		t.Errorf("got %q and %+v, want no step and no access to the grid", pendingWrites(env), u)
+	if fmt.Sprint(pendingWrites(env)) != "[change user aud]" || len(u.Groups) > 0 || !u.SomeServers {
+		t.Errorf("got %q and %+v, want only the auditor disabled, and no access to the grid", pendingWrites(env), u)
 	}
 
 	env.MustApply("user:root", &command.RemoveNode{ID: "v1", Force: true})
@@ -72,5 +64,17 @@ func TestRestoreConvertsAnOldTakeOver(t *testing.T) {
 	s := env.Server()
 	if !s.Disabled || s.Mode != fsm.Standalone || len(env.View().PairingsOf(fsm.ServerUser, u.ID)) != 1 {
 		t.Errorf("got %+v, want the server back with its links, disabled and standalone", s)
+	}
+}
+
+func TestUpgradeDisablesAccountsWithoutAGroup(t *testing.T) {
+	env := fsmtest.AtFormat(t, 16)
+	env.AddServer()
+	changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed), Policy: new(fsm.ReportDrift)})
+	env.Upgrade()
+
+	wantChanges(env, "change user aud (enabled)")
+	if l := env.View().PairingOn("v1", fsm.ServerUser, "u-aud"); !l.DoubtDisabled {
+		t.Errorf("got %+v, want the account in the notice", l)
 	}
 }

@@ -72,12 +72,7 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 	promote := &command.UpdateUser{ID: "ada", Groups: operators}
 	repository := fsm.NewRepository{ID: "db", Password: []byte("x")}
 	client := &command.CreateClient{ID: "db", Name: "db9", Repository: repository}
-	eve := &command.CreateUser{
-		ID:       "eve",
-		Name:     "eve",
-		Password: "hash",
-		Secret:   []byte("sealed"),
-	}
+	eve := restoreUser("eve")
 	kim := &command.CreateUser{ID: "kim", Name: "kim", Password: "hash"}
 	leave := func(id string) fsm.Command { return &command.UpdateUser{ID: id, Servers: &[]command.AccountChange{}} }
 
@@ -117,13 +112,7 @@ func TestRestoreWritesOnlyWithdrawalsToServers(t *testing.T) {
 			env := fsmtest.WithServer(t)
 			env.Observe(fsm.ServerClient, fsm.Observed{Name: "db9", Remote: "9"})
 			env.Observe(fsm.ServerGroup, fsm.Observed{Name: "OPERATOR", Remote: "2", Facts: fsm.Facts{Enabled: true}})
-			changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)},
-				&command.CreateUser{
-					ID:       "ada",
-					Name:     "ada",
-					Password: "hash",
-					Secret:   []byte("sealed"),
-				})
+			changeAndSync(env, &command.UpdateServer{ID: "v1", Mode: new(fsm.Managed)}, restoreUser("ada"))
 
 			env.Observe(fsm.ServerUser, fsm.Observed{Name: "kim", Remote: "55", Facts: fsm.Facts{Enabled: true}})
 			changeAndSync(env, c.before...)

@@ -194,6 +194,7 @@ func WithSyncedUser(t *testing.T, policy fsm.DriftPolicy) *Env {
 		&command.CreateUser{
 			ID:       "ada",
 			Name:     "ada",
+			Groups:   []string{fsm.RestoreUsers},
 			Password: "hash",
 			Secret:   []byte("sealed"),
 		})
@@ -211,7 +212,7 @@ func (env *Env) SeeAda(id string, changed table.Time, enabled bool) {
 		Name:    "ada",
 		Remote:  id,
 		Changed: changed,
-		Facts:   fsm.Facts{Enabled: enabled},
+		Facts:   fsm.Facts{Enabled: enabled, Groups: []string{"RESTORE"}},
 	})
 }
 

@@ -56,6 +56,14 @@ func checkAccounts(t *testing.T, env *fsmtest.Env, held []fsm.Step) {
 		}
 
 		account, ok := sesamsync.AccountOn(v.Tables, u, "v1")
+		if sesamsync.LacksGroup(v.Tables, u, "v1") {
+			if ok && account.Facts.Enabled {
+				t.Errorf("user %s has no group there, but the account %+v", u.Name, account)
+			}
+
+			continue
+		}
+
 		if !ok || account.Facts.Enabled != u.Enabled {
 			t.Errorf("user %+v has the account %+v", u, account)
 		}

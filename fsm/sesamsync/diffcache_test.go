@@ -89,6 +89,7 @@ func TestDeliveredPasswordKeepsTheCacheOfOtherServers(t *testing.T) {
 		&command.CreateUser{
 			ID:       "ada",
 			Name:     "ada",
+			Groups:   []string{fsm.RestoreUsers},
 			Password: "hash",
 			Secret:   []byte("sealed"),
 		})

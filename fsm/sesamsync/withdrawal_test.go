@@ -15,7 +15,7 @@ func TestMissedWithdrawals(t *testing.T) {
 		"[]":                            &command.UpdateUser{ID: "ada", FullName: new("Ada L.")},
 		"[user ada was disabled]":       &command.UpdateUser{ID: "ada", Enabled: new(false)},
 		"[user ada was removed]":        &command.RemoveUser{ID: "ada"},
-		"[user ada left Desk]":          &command.UpdateUser{ID: "ada", Groups: &[]string{}},
+		"[user ada left Desk]":          &command.UpdateUser{ID: "ada", Groups: &[]string{fsm.RestoreUsers}},
 		"[user ada has a new password]": &command.UpdateUser{ID: "ada", Password: new("other")},
 		"[group Desk was disabled]":     &command.UpdateGroup{ID: "desk", Enabled: new(false)},
 	} {
@@ -23,7 +23,7 @@ func TestMissedWithdrawals(t *testing.T) {
 			env := fsmtest.WithSyncedUser(t, policy)
 			env.MustApply("user:root",
 				&command.CreateGroup{ID: "desk", Name: "Desk"},
-				&command.UpdateUser{ID: "ada", Groups: &[]string{"desk"}})
+				&command.UpdateUser{ID: "ada", Groups: &[]string{"desk", fsm.RestoreUsers}})
 			env.Sync("second")
 			env.MustApply("plan:sync", &command.MarkInSync{ID: "v1", Revision: sesamsync.Revision(env.View().Tables)})
 

@@ -33,16 +33,24 @@ func TestCommandsNameWhatTheyCannotReach(t *testing.T) {
 		{"server":"b","name":"ADA","state":"unlinked","managed":true,"blocks":true,"unended":"it is not linked"},
 		{"server":"c","name":"ada","state":"unknown","managed":true,"reason":"no list","unended":"no list"}]}`
 
-	for line, want := range map[string][]string{
-		"user enable ada":       {"no account on b, which has its own ADA", "not in effect on c"},
-		"user remove ada --yes": {"ada still works on a", "ADA still works on b", "may still work on c"},
+	for _, tt := range []struct {
+		line     string
+		code     int
+		warnings []string
+	}{
+		{"user enable ada", 0, []string{"no account on b, which has its own ADA", "not in effect on c"}},
+		{"user remove ada --yes", 3, []string{"ada still works on a", "ADA still works on b", "may still work on c"}},
 	} {
 		w := clitest.New(t).On("GET /v1/users/ada", 200, ada).On("PATCH /v1/users/ada", 200, ada)
-		got := w.On("DELETE /v1/users/ada", 204, "").Run(strings.Fields(line)...)
+		got := w.On("DELETE /v1/users/ada", 204, "").Run(strings.Fields(tt.line)...)
 
-		for _, text := range want {
-			if got.Code != 0 || !strings.Contains(got.Err, text) || strings.Count(got.Err, "warning") != len(want) {
-				t.Errorf("%s: got %+v, want %q among %d warnings", line, got, text, len(want))
+		if got.Code != tt.code || strings.Count(got.Err, "warning") != len(tt.warnings) {
+			t.Errorf("%s: got %+v, want exit code %d and %d warnings", tt.line, got, tt.code, len(tt.warnings))
+		}
+
+		for _, text := range tt.warnings {
+			if !strings.Contains(got.Err, text) {
+				t.Errorf("%s: got %q, want %q", tt.line, got.Err, text)
 			}
 		}
 	}

@@ -152,7 +152,7 @@ export const actionNames: Record<string, string> = {
   'server.edit': 'Change of a server’s client or task requested',
   'server.enable': 'Server enabled',
   'server.launch': 'Task started on server',
-  'server.objects': 'Server objects reported',
+  'server.objects': 'Access changed on server',
   'server.observe': 'Server status reported',
   'server.read': 'Server read',
   'server.retry': 'Server sync retried',
