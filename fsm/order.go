@@ -232,6 +232,8 @@ type ServerAccess struct {
 	Accepted map[string]table.Time `cbor:"accepted,omitempty"` // see [SesamServer.Accepted]
 	Version  int                   `cbor:"version,omitempty"`  // of the formats; a new one needs all reports again
 
+	WantedRead uint64 `cbor:"wanted_read,omitempty"` // see [SesamServer.WantedRead]
+
 	// Only for a server that any manager may take over:
 	Monitor   string   `cbor:"monitor,omitempty"`    // id of the manager that monitors it
 	FailsFrom []string `cbor:"fails_from,omitempty"` // ids of the managers that can't reach it

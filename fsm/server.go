@@ -52,6 +52,9 @@ type SesamServer struct {
 	Sync     SyncState      `cbor:"sync"`                        // of a managed server
 	KeyPair  KeyPairState   `cbor:"pair,omitzero"`               // the state of its HTTPS certificate
 
+	// WantedRead is the index of the newest request to read its users again, until the monitor has confirmed that.
+	WantedRead uint64 `cbor:"wanted_read,omitempty" since:"17"`
+
 	// TrustedCA is accepted besides Fingerprint, which may then be empty.
 	TrustedCA   TrustedCA     `cbor:"trusted_ca,omitzero" since:"15"`
 	DataPort    int           `cbor:"data_port,omitempty" since:"15"` // see [SesamServer.DataPortNumber]

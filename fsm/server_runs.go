@@ -31,7 +31,7 @@ type RunSummary struct {
 
 	Chain *Chain `cbor:"chain,omitempty" since:"16"` // nil if an older node has read the results
 
-	// Interval is the usual time between the successes of a task without events, or 0. Programs such as Oracle's RMAN
+	// Interval is the usual time between the successes that name no schedule, or 0. Programs such as Oracle's RMAN
 	// start their tasks themselves.
 	Interval time.Duration `cbor:"interval,omitempty" since:"17"`
 }

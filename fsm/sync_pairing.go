@@ -41,6 +41,10 @@ type Pairing struct {
 	OwnPassword bool   `cbor:"own_password,omitempty" since:"16"` // from before the pairing
 	BeforeEdit  *Facts `cbor:"before_edit,omitempty"  since:"16"` // until the cluster has dealt with the edit
 
+	// AwaitedRead is the index at which a person has disabled an account that seemed disabled already. The order
+	// lasts until a later read; see [SesamServer.WantedRead].
+	AwaitedRead uint64 `cbor:"awaited_read,omitempty" since:"17"`
+
 	// Groupless says that the cluster has disabled it only because it would have no group. The next group enables it.
 	Groupless     bool `cbor:"groupless,omitempty"      since:"17"`
 	DoubtDisabled bool `cbor:"doubt_disabled,omitempty" since:"17"` // the upgrade did, and nobody has seen that yet

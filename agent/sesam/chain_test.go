@@ -137,6 +137,9 @@ func TestUsualInterval(t *testing.T) {
 		"0 1 24 25 48 49":                     23 * time.Hour,
 		"0 24 48 300 324":                     fsm.Day,     // an outage
 		"0 24 96 120 144 168 192 264 288 312": 3 * fsm.Day, // weekends
+		"0 280 504 528 552 576 600":           fsm.Day,     // two long outages
+		"0 24 168 192 336 360 504 528":        6 * fsm.Day, // Mondays and Tuesdays
+		"0 168 336 504 672 840":               week,
 		"0 744 1416 2160":                     28 * fsm.Day,
 	} {
 		var runs []run

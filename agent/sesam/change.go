@@ -114,7 +114,13 @@ func (c *changer) apply(ctx context.Context, o *fsm.DefinedObject) error {
 		return err
 	}
 
-	return c.confirm(o, row, wanted)
+	err = c.confirm(o, row, wanted)
+	if err != nil && isOurs && o.Kind == fsm.ServerEvent && o.Do == fsm.CreateStep {
+		// It would start backups that nobody has asked for, and a repeated order would add the right one beside it.
+		err = errors.Join(err, deleteObject(ctx, c.Client, resourceByKind[o.Kind], row.Text("id")))
+	}
+
+	return err
 }
 
 var errRedefined = errors.New("the server's events, schedules or access lists have just changed")

@@ -82,7 +82,7 @@ func (w *watch) report(ctx context.Context, failure error) error {
 	if failure == nil && w.standsBy() {
 		return errNotMonitored
 	}
-	if failure == nil && time.Since(w.confirmed) >= fsm.ConfirmInterval {
+	if failure == nil && (w.wantedRead != 0 || time.Since(w.confirmed) >= fsm.ConfirmInterval) {
 		w.confirmRead(ctx)
 	}
 
@@ -92,7 +92,7 @@ func (w *watch) report(ctx context.Context, failure error) error {
 // confirmRead tells the cluster that its knowledge of the server is current. If the report is lost, the
 // next one takes its place.
 func (w *watch) confirmRead(ctx context.Context) {
-	err := w.cfg.Report(ctx, &command.ConfirmRead{ID: w.Access.ID})
+	err := w.cfg.Report(ctx, &command.ConfirmRead{ID: w.Access.ID, WantedRead: w.wantedRead})
 	if fsm.CodeOf(err) == fsm.Conflict { // the cluster has given the server up meanwhile
 		w.reported = nil
 	}

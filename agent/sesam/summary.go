@@ -88,9 +88,7 @@ func summarise(
 		}
 
 		sum.Chain = new(chain.Chain)
-		if len(task.Schedules) == 0 {
-			sum.Interval = usualInterval(own)
-		}
+		sum.Interval = usualInterval(own)
 
 		summaries[task.Name] = sum
 	}

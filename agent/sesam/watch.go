@@ -44,6 +44,7 @@ type watch struct {
 	modeSetAt time.Time
 
 	definitionsAt time.Time // when the reported clients and tasks were read
+	wantedRead    uint64    // of the order when the last read began
 }
 
 func newWatch(access fsm.ServerAccess, cfg Config) *watch {
@@ -69,7 +70,8 @@ func newWatch(access fsm.ServerAccess, cfg Config) *watch {
 // follow takes a newer order with the same login.
 func (w *watch) follow(order fsm.ServerAccess) {
 	old := w.order.Swap(&order)
-	if old.Mode != order.Mode || old.Monitor != order.Monitor || old.Version != order.Version {
+	isOtherJob := old.Mode != order.Mode || old.Monitor != order.Monitor || old.Version != order.Version
+	if isOtherJob || order.WantedRead > old.WantedRead {
 		select {
 		case w.orderChanged <- struct{}{}:
 		default:
@@ -98,6 +100,11 @@ func (w *watch) read(ctx context.Context, urgent bool) error {
 		w.monitor = order.Monitor
 		w.version = order.Version
 		w.forget() // the cluster may have the reports of another manager, or of an older version
+	}
+
+	w.wantedRead = order.WantedRead
+	if w.wantedRead != 0 {
+		delete(w.reads, fsm.CanUsers)
 	}
 
 	err := w.state.readInfo(ctx, w.Client)

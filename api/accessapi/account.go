@@ -40,9 +40,10 @@ type Account struct {
 	// Why disabling or removing the cluster's user doesn't end this account at present
 	Unended string `json:"unended,omitempty"`
 
-	server    *fsm.SesamServer
-	isListed  bool // the server has it, and is enabled
-	isPending bool // the cluster has a step for it
+	server     *fsm.SesamServer
+	isListed   bool // the server has it, and is enabled
+	isPending  bool // the cluster has a step for it
+	awaitsRead bool // see [fsm.Pairing.AwaitedRead]
 }
 
 // UserServer is a SEP sesam server to which a user belongs. In a change, absent fields stay as they are.

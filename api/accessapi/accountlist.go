@@ -198,8 +198,13 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 	}
 
 	a.Reason = cmp.Or(a.Reason, whyUnread(s))
-	if h.user != nil && (a.Enabled || a.State == unknown) {
+	a.awaitsRead = a.State == paired && h.view.PairingOn(s.ID, h.kind, h.id).AwaitedRead != 0
+
+	switch {
+	case h.user != nil && (a.Enabled || a.State == unknown):
 		a.Unended = whyUnended(h.view, &a)
+	case a.awaitsRead:
+		a.Unended = cmp.Or(whyUnread(s), "the server has yet to be read again")
 	}
 
 	return a

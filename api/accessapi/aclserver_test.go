@@ -27,3 +27,19 @@ func TestListGivesNoAccessWithoutARole(t *testing.T) {
 
 	wantAnswer(t, env, `PUT /v1/acls/clients/db-1 {"groups":["Night"]}`, 200, `"gain":["otto"],"without_role":["nina"]`)
 }
+
+func TestManagingTakesOverUnlessDeclined(t *testing.T) {
+	for body, origins := range map[string]string{
+		`{"cluster_mode":"managed"}`:                   `"origins":["cluster","sesam-1"]`,
+		`{"cluster_mode":"managed","take_over":false}`: `"origins":["sesam-1"]`,
+	} {
+		env := resttest.New(t)
+		s := env.WatchServer(t, "sesam-1")
+		facts := fsm.Facts{Enabled: true, Groups: []string{"BACKUP"}}
+		s.Observe(fsm.ServerGroup, fsm.Observed{Name: "BACKUP", Facts: fsm.Facts{Enabled: true, HasRoles: true}})
+		s.Observe(fsm.ServerUser, fsm.Observed{Name: "otto", Facts: facts})
+
+		env.Want(t, 200, "PATCH", "/v1/nodes/"+s.ID, body)
+		wantAnswer(t, env, "GET /v1/users/otto", 200, origins)
+	}
+}

@@ -66,7 +66,7 @@ var worstFirst = []string{syncWaiting, rest.SyncDrift, rest.SyncUnreachable, res
 // accountSync returns the status of one account. For a user of the cluster, a namesake is no evidence.
 func accountSync(v *fsm.View, a *Account, isOurs bool) string {
 	switch s := a.server; {
-	case a.isPending && a.State != unknown:
+	case a.isPending && a.State != unknown, a.awaitsRead && whyUnread(s) == "":
 		return rest.SyncDrift
 	case !a.Managed || s.Disabled || isOurs && (a.State == local || a.State == unpaired):
 		return rest.SyncStandalone

@@ -223,7 +223,8 @@ func (e *serverEvaluator) setDeadline(t *JudgedTask, client *fsm.RemoteObject) {
 		}
 	}
 
-	if interval := sesamclient.IntervalOf(e.View.Tables, m); interval > 0 && t.goodAt != 0 {
+	interval := sesamclient.IntervalOf(e.View.Tables, m)
+	if interval > 0 && t.goodAt != 0 {
 		t.TooOldAt = from.Add(interval + max(missedSlotGrace, interval/8)) // months differ in length
 	}
 	if age := e.server.MaxAges[m.Name]; age > 0 {
@@ -235,7 +236,7 @@ func (e *serverEvaluator) setDeadline(t *JudgedTask, client *fsm.RemoteObject) {
 		t.Stopped = "it is disabled"
 	case !client.Facts.Enabled:
 		t.Stopped = "its client is disabled"
-	case len(m.Schedules) > 0 && !anyRunning:
+	case len(m.Schedules) > 0 && !anyRunning && interval == 0:
 		t.Stopped = "its schedule " + m.Schedules[0] + " is disabled"
 	}
 }

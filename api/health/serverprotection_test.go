@@ -81,6 +81,16 @@ func TestVerdictsOfAServer(t *testing.T) {
 		}
 	}
 
+	startedOutside := func(d time.Duration, schedules ...string) func(server) {
+		return func(s server) {
+			after(time.Hour, schedules...)(s)
+			runs := s.Good(0)
+			runs.Interval = fsm.Day
+			s.Read(summaries{"erp-all": runs})
+			after(d, schedules...)(s)
+		}
+	}
+
 	const overdue, unread = "critical backup_overdue erp-all", "warning server_unread s"
 	for name, c := range map[string]struct {
 		do              func(server)
@@ -93,6 +103,9 @@ func TestVerdictsOfAServer(t *testing.T) {
 		"all are off":         {after(2*fsm.Day, "OFF"), "overdue recent schedule", "warning task_stopped erp-all"},
 		"within a period":     {after(94*time.Hour, "THIRD"), "protected", ""},
 		"beyond a period":     {after(95*time.Hour, "THIRD"), "overdue recent", overdue},
+		"within its interval": {startedOutside(20 * time.Hour), "protected", ""},
+		"beyond its interval": {startedOutside(2 * fsm.Day), "overdue recent", overdue},
+		"interval, event off": {startedOutside(20*time.Hour, "OFF"), "protected", ""},
 		"unknown times": {func(s server) {
 			s.Read(summaries{"erp-all": s.Good(0)})
 			after(2*fsm.Day, "ODD")(s)

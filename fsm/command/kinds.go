@@ -172,7 +172,7 @@ var Kinds = []fsm.CommandKind{
 	fsm.DefineCommand[AssignMonitor]("server.carry", 1, "", "plan"),
 	fsm.DefineCommand[ObserveServer]("server.observe", 1, "", "node"),
 	fsm.DefineCommand[MarkInSync]("server.settle", 1, "", "plan"),
-	fsm.DefineCommand[RecordDrift]("server.drift", 1, "", "plan"),
+	fsm.DefineCommand[RecordDrift]("server.drift", 1, "", "plan").WithoutAudit(),
 	fsm.DefineCommand[AdoptDrift]("server.adopt", 1, "", "plan"),
 	fsm.DefineCommand[CreateSync]("server.sync", 1, "", "plan"),
 	fsm.DefineCommand[AnnotateRemote]("server.annotate", 15, fsm.DataWrite, ""),

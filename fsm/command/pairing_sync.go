@@ -177,6 +177,10 @@ func settlePairing(tx *fsm.Tx, l fsm.Pairing, held *fsm.Step) {
 	}
 
 	l.Ordered, l.Unended = nil, false
+	if l.AwaitedRead != 0 {
+		l.Ordered = []string{fsm.FactEnabled}
+	}
+
 	l.Waiting = l.Waiting && held != nil
 	if held == nil {
 		l.BeforeEdit = nil

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"bcm/fsm"
+	"bcm/fsm/sesamaccount"
 )
 
 // The audit trail gets a row for each change of access that a server reports. A change that the policy undoes within
@@ -36,6 +37,9 @@ func traceChanges(tx *fsm.Tx, s *fsm.SesamServer, report *ObserveObjects) {
 			trace(tx, now, nil, &o.Facts)
 		case len(fsm.Without(old.Facts.Diff(&o.Facts), []string{fsm.FactComment})) > 0:
 			trace(tx, now, &old.Facts, &o.Facts)
+		case old.Kind == fsm.ServerUser &&
+			sesamaccount.ClassifyEdit(&old.Observed, &o, isBeingChanged(tx, old)) == sesamaccount.Reset:
+			addTrace(tx, now, &o.Facts, "perhaps its password")
 		}
 	}
 }
@@ -50,6 +54,10 @@ func traceRemovals(tx *fsm.Tx, s *fsm.SesamServer, gone []*fsm.RemoteObject) {
 
 // trace adds a row. The facts are nil while the object doesn't exist.
 func trace(tx *fsm.Tx, m *fsm.RemoteObject, before, after *fsm.Facts) {
+	addTrace(tx, m, after, describeFacts(m.Kind, before)+" → "+describeFacts(m.Kind, after))
+}
+
+func addTrace(tx *fsm.Tx, m *fsm.RemoteObject, after *fsm.Facts, change string) {
 	server := fsm.ObjectRef{Noun: fsm.NodeSchema.Name, ID: m.Server, Name: tx.NodeName(m.Server)}
 	object, name := server, m.Name
 
@@ -57,6 +65,9 @@ func trace(tx *fsm.Tx, m *fsm.RemoteObject, before, after *fsm.Facts) {
 		name, _, _ = strings.Cut(name, "/")
 		if guarded, ok := tx.ObjectOfList(m.Server, m.Name); ok && guarded.Kind.TakesLists() {
 			object, name = fsm.ObjectRef{Noun: guarded.Kind.Noun(), ID: guarded.ID, Name: guarded.Name}, m.Name
+		} else if made := objectBeingDefined(tx, m); made != nil { // lists are reported before their objects
+			id := fsm.RemoteObjectID(m.Server, made.Kind, made.Name)
+			object, name = fsm.ObjectRef{Noun: made.Kind.Noun(), ID: id, Name: made.Name}, m.Name
 		}
 	} else if l, ok := tx.PairingTo(m); ok {
 		object = pairedObject(tx, l, server)
@@ -69,8 +80,7 @@ func trace(tx *fsm.Tx, m *fsm.RemoteObject, before, after *fsm.Facts) {
 		who += " by " + m.ChangedBy
 	}
 
-	detail := fmt.Sprintf("%s %s, %s: %s → %s",
-		m.Kind, name, who, describeFacts(m.Kind, before), describeFacts(m.Kind, after))
+	detail := fmt.Sprintf("%s %s, %s: %s", m.Kind, name, who, change)
 	if !tx.NeedsAuditRow {
 		tx.NeedsAuditRow, tx.Object, tx.Detail = true, object, detail
 	} else {
@@ -109,7 +119,20 @@ func isClustersChange(tx *fsm.Tx, m *fsm.RemoteObject, after *fsm.Facts) bool {
 		}
 	}
 
-	return false
+	return objectBeingDefined(tx, m) != nil
+}
+
+// objectBeingDefined returns the object that an unfinished change of a client writes with this list, or nil.
+func objectBeingDefined(tx *fsm.Tx, list *fsm.RemoteObject) *fsm.DefinedObject {
+	for j := range tx.Jobs.By("change", list.Server) {
+		for i, o := range j.Objects {
+			if list.Kind == fsm.ServerACL && o.Do != "" && fsm.ListKey(o.Kind, o.Name) == list.Name {
+				return &j.Objects[i]
+			}
+		}
+	}
+
+	return nil
 }
 
 func describeFacts(kind fsm.RemoteKind, f *fsm.Facts) string {

@@ -38,6 +38,7 @@ func (c *RecordDrift) Apply(tx *fsm.Tx) (string, error) {
 	s.Sync.ReachedRevision, s.Sync.NeedsComparison = c.Revision, false
 	recordDrift(tx, &s, c.Drift, c.PendingSteps)
 	tx.Detail = "differs from what the cluster wants: " + fsm.SummariseSteps(c.Drift)
+	tx.NeedsAuditRow = tx.AwaitsFormat(17) || !fsm.SameDrift(old.Sync.Drift, c.Drift)
 
 	return s.ID, nil
 }

@@ -15,7 +15,8 @@ import (
 
 // ConfirmRead reports that a server was read, and is as it was last reported.
 type ConfirmRead struct {
-	ID string `cbor:"id"`
+	ID         string `cbor:"id"`
+	WantedRead uint64 `cbor:"wanted_read,omitempty" since:"17"` // as the node knew it when the read began
 }
 
 // Apply refuses a server that counts as unreachable. The node then reports everything again.
@@ -30,6 +31,7 @@ func (c *ConfirmRead) Apply(tx *fsm.Tx) (string, error) {
 
 	s := *old
 	s.ReadAt = tx.At
+	endAwaitedReads(tx, &s, c.WantedRead)
 	fsm.Put(tx, tx.Servers, &s)
 	expireDefinitions(tx, s.ID)
 

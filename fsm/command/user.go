@@ -153,6 +153,7 @@ func (c *UpdateUser) Apply(tx *fsm.Tx) (string, error) {
 	if c.Enabled != nil {
 		orderEverywhere(tx, fsm.ServerUser, u.ID, fsm.FactEnabled)
 		noteUnended(tx, &u, !u.Enabled)
+		awaitReads(tx, &u)
 	}
 	if c.Enabled != nil || c.Groups != nil {
 		overruleDrift(tx, fsm.ServerUser, u.Name)

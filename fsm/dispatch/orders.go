@@ -105,6 +105,7 @@ func monitoredServers(v *fsm.View, node string) (all []fsm.ServerAccess) {
 		a.Zone = new(v.Zone())
 		a.Accepted = s.Accepted
 		a.Version = v.Version()
+		a.WantedRead = s.WantedRead
 		all = append(all, a)
 	}
 

@@ -176,7 +176,8 @@ func (p *Plan) copyTask(original fsm.DefinedObject, clientIsEnabled bool) {
 
 	if isRunning {
 		progress.Pool, progress.Starts = p.firstPool(name, events), p.startsOf(name)
-		progress.StartsOutside, progress.Interval = original.StartsOutside && len(events) == 0, original.Interval
+		hasNewEvents := len(events) > len(p.definition.EventsOf(name))
+		progress.StartsOutside, progress.Interval = original.StartsOutside && !hasNewEvents, original.Interval
 		m.Tasks = append(m.Tasks, progress)
 		p.noteHistory(original, progress)
 	}

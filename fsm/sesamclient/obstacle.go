@@ -48,7 +48,7 @@ func (in *Inventory) Obstacles(d fsm.Definition) (all []Obstacle) {
 		case fsm.ServerTask:
 			add(o, o.Name, "")
 			if o.StartsOutside {
-				why := "task " + o.Name + " has recent backups but no event; a command event or script may start it"
+				why := "task " + o.Name + " has backups that no event explains; a command event or script may start it"
 				all = append(all, Obstacle{why, DropOutsideStarts, o.Name})
 			}
 		case fsm.ServerEvent:

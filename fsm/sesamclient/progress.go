@@ -167,7 +167,7 @@ func StatusOf(t *fsm.Tables, m *fsm.ClientMove) (status, detail string) {
 	next, failures := NextOf(t, m), Failures(t, m)
 	isReached := func(step fsm.MoveStep) bool { return IsReached(t, step.Server) }
 	describe := func(s fsm.MoveStep) string {
-		if s.Do == fsm.ScheduleTask && m.Task(s.Task).StartsOutside {
+		if s.Do == fsm.ScheduleTask && m.Task(s.Task).StartsOutside && len(m.Task(s.Task).Starts) == 0 {
 			return "checking " + s.Task + " on " + t.NodeName(s.Server)
 		}
 		return stepTexts[s.Do] + s.Task + " on " + t.NodeName(s.Server)

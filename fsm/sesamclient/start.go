@@ -67,19 +67,64 @@ func hasStart(t *fsm.Tables, event *fsm.RemoteObject, start fsm.TaskStart) bool 
 
 // startsOutside reports whether something other than an event has recently started a task, such as a command event.
 func (in *Inventory) startsOutside(task *fsm.RemoteObject) bool {
-	if in.t.AwaitsFormat(17) || task.Kind != fsm.ServerTask || !task.Facts.Enabled || len(task.Schedules) > 0 {
+	if in.t.AwaitsFormat(17) || task.Kind != fsm.ServerTask || !task.Facts.Enabled {
 		return false
 	}
 
-	goodAt := fsm.ValueOf(task.Runs).GoodAt
-	return goodAt != 0 && in.server.ResultsAt.Sub(goodAt) <= max(fsm.RecentSuccess, 2*IntervalOf(in.t, task))
+	runs, interval := fsm.ValueOf(task.Runs), IntervalOf(in.t, task)
+	isRecent := runs.GoodAt != 0 && in.server.ResultsAt.Sub(runs.GoodAt) <= max(fsm.RecentSuccess, 2*interval)
+
+	return isRecent && (len(task.Schedules) == 0 || interval > 0 || outrunsSchedules(in.t, task))
 }
 
-// IntervalOf returns the usual time between the backups of a task without events, or 0. A moved task has that of its
-// old server until it has its own.
+// outrunsSchedules reports whether a task succeeds at least twice as often as its schedules start it, as with a weekly
+// event and a daily script. It is unknown whether all servers' results name their schedule, so that is no evidence.
+func outrunsSchedules(t *fsm.Tables, task *fsm.RemoteObject) bool {
+	interval := fsm.ValueOf(task.Runs).Interval
+	if interval == 0 {
+		return false
+	}
+
+	const week = 7 * fsm.Day
+
+	var perWeek float64
+	for _, schedule := range enabledSchedules(t, task) {
+		switch {
+		case len(schedule.Calendar) > 0:
+			perWeek += float64(cmp.Or(len(schedule.Calendar[0].Weekdays), 7))
+		case schedule.Period > 0:
+			perWeek += week.Hours() / schedule.Period.Hours()
+		default:
+			return false
+		}
+	}
+
+	return perWeek > 0 && week.Hours()/interval.Hours() >= 2*perWeek
+}
+
+// enabledSchedules returns a task's enabled schedules. One that the server doesn't list is empty.
+func enabledSchedules(t *fsm.Tables, task *fsm.RemoteObject) (all []fsm.Observed) {
+	for _, name := range task.Schedules {
+		schedule, ok := t.RemoteObject(task.Server, fsm.ServerSchedule, name)
+		if !ok || schedule.Facts.Enabled {
+			all = append(all, fsm.ValueOf(schedule).Observed)
+		}
+	}
+
+	return all
+}
+
+// IntervalOf returns the usual time between the backups of a task that no enabled schedule starts, or 0. A moved task
+// has that of its old server until it has its own.
 func IntervalOf(t *fsm.Tables, task *fsm.RemoteObject) time.Duration {
+	alteredAt := task.AlteredAt
+	for _, name := range task.Schedules {
+		schedule, _ := t.RemoteObject(task.Server, fsm.ServerSchedule, name)
+		alteredAt = max(alteredAt, fsm.ValueOf(schedule).AlteredAt)
+	}
+
 	runs := fsm.ValueOf(task.Runs)
-	if len(task.Schedules) > 0 || runs.GoodAt < task.AlteredAt { // it may just have lost its events
+	if len(enabledSchedules(t, task)) > 0 || runs.GoodAt < alteredAt { // it may just have lost its events
 		return 0
 	}
 
@@ -99,6 +144,6 @@ func reminderOf(t *fsm.Tables, m *fsm.ClientMove) string {
 		return ""
 	}
 
-	return fmt.Sprintf("no event starts %s on %s; let the command event or the script use that server",
+	return fmt.Sprintf("%s had backups that no event started; let the command event or the script use %s",
 		fsm.JoinOrNone(names), t.NodeName(m.To.Server))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"bcm/fsm"
 	"bcm/fsm/sesamclient"
 	"bcm/internal/test/sesamgrid"
 	"bcm/internal/test/sesamsim"
@@ -172,7 +173,7 @@ func (w *world) judgeTask(s *server, name string, before, now task) {
 	case w.isEdit:
 	case len(now.starts) > len(before.starts):
 		w.expect(w.original.tasks[name].starts != nil, "the idle task %s is scheduled on %s", name, s.Name)
-	case len(now.starts) < len(before.starts):
+	case len(now.starts) < len(before.starts) && !w.isStray(name, fsm.Without(before.starts, now.starts)):
 		hasTakenOver := func(other *server) bool {
 			seemsAlive := other.diedAt.IsZero() || time.Since(other.diedAt) < sesamgrid.ReadInterval
 			return other != s && seemsAlive && other.observe().tasks[name].starts != nil && w.fulls(other, name) > 0
@@ -180,6 +181,18 @@ func (w *world) judgeTask(s *server, name string, before, now task) {
 		w.expect(slices.ContainsFunc(slices.Collect(maps.Values(w.servers)), hasTakenOver),
 			"%s stops on %s before another server has backed it up and scheduled it", name, s.Name)
 	}
+}
+
+// isStray reports whether there is exactly one start, with a time or level that the task has never had.
+func (w *world) isStray(task string, starts []string) bool {
+	if len(starts) != 1 {
+		return false
+	}
+
+	withoutPool := starts[0][:strings.LastIndex(starts[0], " ")+1]
+	isAlike := func(start string) bool { return strings.HasPrefix(start, withoutPool) }
+
+	return !slices.ContainsFunc(w.original.tasks[task].starts, isAlike)
 }
 
 // fulls counts the good full backups of a plausible size that a task has had since the history follows it.

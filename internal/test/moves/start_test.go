@@ -52,18 +52,14 @@ func TestUnknownMembersAreNamedAndNotCopied(t *testing.T) {
 
 func TestTaskWithoutAnEventNeedsAChoice(t *testing.T) {
 	live(t, setting{}, func(w *world) {
-		w.a.addTask("erp-hana")
-		for days := range 4 {
-			at := time.Now().Add(-time.Duration(days)*fsm.Day - time.Hour).UnixMilli()
-			w.a.add("backups", body{"task": "erp-hana", "startTime": at, "dataSize": savesetBytes})
-		}
+		w.a.addDailyTask("erp-hana")
 		w.restart(0)
 		w.follow(w.a, "erp")
 
 		r := assign(w.a, w.b)
-		w.expectText(w.try(&command.MoveClients{Request: r}), "task erp-hana has recent backups but no event")
+		w.expectText(w.try(&command.MoveClients{Request: r}), "task erp-hana has backups that no event explains")
 		w.move(w.withOffers(r))
-		w.expectStatus(sesamclient.Done, "no event starts erp-hana on B")
+		w.expectStatus(sesamclient.Done, "erp-hana had backups that no event started")
 
 		v := w.state.Now()
 		moved, _ := v.RemoteObject("B", fsm.ServerTask, "erp-hana")
@@ -75,6 +71,8 @@ func TestChangeOnAServerLeavesATrace(t *testing.T) {
 	live(t, setting{}, func(w *world) {
 		w.a.set("users", "rosa", "groups", []int64{w.a.named("groups", "OPERATOR").Int("id")})
 		w.notice()
+		w.a.set("users", "rosa", "mtime", time.Now().UnixMilli())
+		w.notice()
 
 		var rows []string
 		for e := range w.state.Now().Events.By("object", "rosa") {
@@ -83,7 +81,8 @@ func TestChangeOnAServerLeavesATrace(t *testing.T) {
 
 		w.expectText(strings.Join(rows, "\n"), ""+
 			"user rosa, changed on A: enabled, groups RESTORE → enabled, groups OPERATOR\n"+
-			"user rosa, set by bcm on A: enabled, groups OPERATOR → enabled, groups RESTORE")
+			"user rosa, set by bcm on A: enabled, groups OPERATOR → enabled, groups RESTORE\n"+
+			"user rosa, changed on A: perhaps its password")
 	})
 }
 
@@ -137,5 +136,73 @@ func TestClientWithOnlyOtherTasksIsNew(t *testing.T) {
 				w.expectSame("it keeps its list", w.state.Now().ACLs.Len() == 1, !isReplaced)
 			})
 		})
+	}
+}
+
+func TestTaskWithTooFewEventsNeedsAChoice(t *testing.T) {
+	withWeeklyEvent := func(isEnabled bool) func(*world) {
+		return func(w *world) {
+			w.a.addSchedule("RARELY", "WEEKLY", 3)
+			w.a.set("schedules", "RARELY", "exec", isEnabled)
+			w.a.addDailyTask("erp-hana")
+			w.a.addEvent("erp-hana@RARELY", "FULL", "DISK")
+			w.restart(0)
+			w.follow(w.a, "erp")
+			w.pass(time.Hour)
+			w.a.addSaveset("erp-hana")
+			w.restart(0)
+
+			refusal := w.try(&command.MoveClients{Request: assign(w.a, w.b)})
+			w.expectText(refusal, "task erp-hana has backups that no event explains")
+		}
+	}
+
+	liveEach(t, map[string]func(*world){"weekly": withWeeklyEvent(true), "disabled": withWeeklyEvent(false)})
+}
+
+func TestWrongEventDoesNotStay(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		w.b.lack(api.Lack{Paths: []string{"backupevents/create"}, Ignore: []string{"fdiType"}})
+		w.move(assign(w.a, w.b))
+		w.expectStatus(sesamclient.Failed, "other values for fdiType")
+
+		w.b.lack()
+		notes := w.move(assign(w.a, w.b))
+		w.expect(!strings.Contains(strings.Join(notes, "\n"), "further event"), "an event has stayed: %q", notes)
+		w.expectMoved(w.b)
+	})
+}
+
+func TestDisablingAppliesToAnUnreadChange(t *testing.T) {
+	live(t, setting{}, func(w *world) {
+		rosa, _ := w.state.Now().Users.Find("rosa")
+		disable := &command.UpdateUser{ID: rosa.ID, Enabled: new(false)}
+		isAwaited := func() bool { return w.state.Now().PairingOn("A", fsm.ServerUser, rosa.ID).AwaitedRead != 0 }
+
+		w.run(&command.UpdateServer{ID: "A", Policy: new(fsm.ReportDrift)})
+		w.run(disable)
+		w.notice()
+
+		w.a.set("users", "rosa", "enabled", true)
+		w.run(disable)
+		w.expect(isAwaited(), "the last report counts as evidence")
+		w.notice()
+		w.expect(!isAwaited() && !w.a.named("users", "rosa").Bool("enabled"), "the account still works")
+
+		// The order ends with the read, so a later change is left to a person again.
+		w.run(disable)
+		w.notice()
+		w.a.set("users", "rosa", "enabled", true)
+		w.notice()
+		w.expect(w.a.named("users", "rosa").Bool("enabled"), "a later change was undone under the policy report")
+	})
+}
+
+// addDailyTask adds a task that has succeeded on each of the last four days.
+func (s *server) addDailyTask(name string) {
+	s.addTask(name)
+	for days := range 4 {
+		at := time.Now().Add(-time.Duration(days)*fsm.Day - time.Hour).UnixMilli()
+		s.add("backups", body{"task": name, "startTime": at, "dataSize": savesetBytes})
 	}
 }

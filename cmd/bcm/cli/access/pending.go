@@ -118,7 +118,7 @@ func unendedAccounts(cmd *cobra.Command, u client.User, pending []string) (all [
 func warnOfAccounts(cmd *cobra.Command, u client.User, pending []string) {
 	for _, a := range u.Accounts {
 		switch ends := shouldEnd(cmd, u, a) && a.Unended != nil; {
-		case ends && (a.State == "unknown" || a.State == "missing"):
+		case ends && (a.State == "unknown" || !a.Enabled):
 			warnAbout(cmd, u, "an account may still work on "+a.Server+", because "+*a.Unended+"; check it there")
 		case ends && (a.State != "linked" || !slices.Contains(pending, a.Server)):
 			warnAbout(cmd, u, "the account "+a.Name+" still works on "+a.Server+", because "+*a.Unended)
