@@ -70,7 +70,7 @@ bcm user create nina --group Operators --password-file password`)
 	}
 
 	hosts["manager-3"].mustRun(repair)
-	leader.mustRun(drop + "; bcm user disable nina")
+	leader.mustRun(drop + "; bcm user disable nina || [ $? = 3 ]") // the server may still be out of reach
 	server.await(nina + " | grep 401")
 	leader.await(shows + "'Fails from manager-1'")
 	for _, name := range managers {

@@ -204,7 +204,7 @@ func (h *holder) present(s *fsm.SesamServer, m *fsm.RemoteObject) Account {
 	case h.user != nil && (a.Enabled || a.State == unknown):
 		a.Unended = whyUnended(h.view, &a)
 	case a.awaitsRead:
-		a.Unended = cmp.Or(whyUnread(s), "the server has yet to be read again")
+		a.Unended = whyUnread(s)
 	}
 
 	return a

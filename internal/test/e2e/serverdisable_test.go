@@ -22,7 +22,8 @@ func TestDisabledServerCatchesUp(t *testing.T) {
 
 	password := pki.NewBearer("") + "-Aa1"
 	g.renewPassword(g.file.Admin.Name, password)
-	g.mustCall(http.MethodPost, "/v1/users", object{"name": "leaver", "password": password}, nil)
+	g.mustCall(http.MethodPost, "/v1/users",
+		object{"name": "leaver", "password": password, "groups": []string{"Backup users"}}, nil)
 	g.awaitInSync("the server has the user", 1)
 
 	says := func(line, want string, succeeds bool) {
@@ -42,9 +43,9 @@ func TestDisabledServerCatchesUp(t *testing.T) {
 	says("server disable "+server.Name, "is disabled", true)
 	says("node list --mode managed --enabled false", server.Name, true)
 	says("server sync status", "it is disabled", true)
-	says("user disable leaver", "not in effect yet on "+server.Name, true)
+	says("user disable leaver", "not in effect yet on "+server.Name, false)
 	says("node show "+server.Name, "user leaver was disabled", true)
-	says("user remove leaver --yes", "not in effect yet on "+server.Name, true)
+	says("user remove leaver --yes", "not in effect yet on "+server.Name, false)
 	says("server sync status", "user leaver was removed", false)
 	g.awaitAlertText("sync_failing", "user leaver was removed")
 	if !hasLeaver() {
@@ -58,7 +59,7 @@ func TestDisabledServerCatchesUp(t *testing.T) {
 	}
 
 	says("server disable "+server.Name, "is disabled", true)
-	says("user disable ada", "not in effect yet", true)
+	says("user disable ada", "not in effect yet", false)
 	const missed = "user ada was disabled. A standalone server will not get them"
 	says("node mode "+server.Name+" standalone", missed, false)
 	says("node mode "+server.Name+" standalone --yes", missed, true)

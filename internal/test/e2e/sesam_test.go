@@ -126,7 +126,7 @@ func TestServersStayInStep(t *testing.T) {
 		}
 	}
 
-	g.wantOutput(true, "user disable first", "is disabled", "not in effect yet on", g.file.Sesam[0].Name)
+	g.wantOutput(false, "user disable first", "is disabled", "not in effect yet on", g.file.Sesam[0].Name)
 	g.restart(g.file.Sesam[0].Name)
 	g.awaitInSync("all servers are in step again", servers)
 	check(t, g.read())

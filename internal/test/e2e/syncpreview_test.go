@@ -47,11 +47,12 @@ func TestPreviewsAndDecisions(t *testing.T) {
 	says("server sync resolve user --all --link * --yes", 0, `decided to link \d+ accounts`)
 	g.awaitAlertText("sync_passwords", "admin")
 
-	g.mustCall(http.MethodPost, "/v1/users", object{"name": "leaver", "password": "only small letters"}, nil)
+	g.mustCall(http.MethodPost, "/v1/users",
+		object{"name": "leaver", "password": "only small letters", "groups": []string{"Backup users"}}, nil)
 	says("alert list", 3, `warning +sync_passwords .*Let leaver choose a password`)
 	g.awaitNoAlerts("sync_failing")
 
-	g.mustRun("user", "remove", "leaver", "--yes")
+	says("user remove leaver --yes", 3, "may still work on blind")
 	g.awaitAlertText("sync_failing", "bcm server sync resolve user leaver --local blind")
 	says("server sync status", 3, `blind \(partial, users are not synchronised\)`)
 	says("node show blind", 0, "partial")

@@ -20,9 +20,10 @@ import (
 	"bcm/internal/backoff"
 )
 
-// A command waits this long for SEP sesam servers to get a change.
+// A command waits for SEP sesam servers to get a change. It waits longer if its exit code depends on that.
 const (
 	pendingChecks = 20
+	endingChecks  = 75
 	pendingPause  = 200 * time.Millisecond
 )
 
@@ -60,7 +61,10 @@ func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.
 			removed := before[ref]
 			ref = cmp.Or(removed.Name, ref)
 			u := currentUser(a, cmd, ref)
-			for ; len(awaited(u)) > 0 && u.Sync != "reserved" && checks < pendingChecks; checks++ {
+			for ; isWorthWaiting(cmd, u, checks); checks++ {
+				if checks == pendingChecks {
+					fmt.Fprintln(cmd.ErrOrStderr(), format.Line("waiting for "+strings.Join(awaited(u), ", ")))
+				}
 				if backoff.Sleep(cmd.Context(), pendingPause) != nil {
 					break
 				}
@@ -82,7 +86,7 @@ func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.
 			warnOfTokens(cmd, u)
 		}
 
-		if len(unended) > 0 && (cmd.Name() == "disable" || cmd.Name() == "remove") {
+		if len(unended) > 0 && endsAccounts(cmd) {
 			return usage.Unmetf("these accounts may still work: %s", strings.Join(table.SortedSet(unended), ", "))
 		}
 
@@ -90,6 +94,25 @@ func namePendingOf(a *command.App, cmd *cobra.Command, before map[string]client.
 	}
 
 	return cmd
+}
+
+func endsAccounts(cmd *cobra.Command) bool { return cmd.Name() == "disable" || cmd.Name() == "remove" }
+
+func isWorthWaiting(cmd *cobra.Command, u client.User, checks int) bool {
+	servers := awaited(u)
+	if len(servers) == 0 || u.Sync == "reserved" {
+		return false
+	}
+
+	isAboutToEnd := func(a client.Account) bool { return a.Unended == nil && isAwaited(a, servers) }
+
+	return checks < pendingChecks ||
+		checks < endingChecks && endsAccounts(cmd) && slices.ContainsFunc(u.Accounts, isAboutToEnd)
+}
+
+// isAwaited reports whether a pending server has yet to disable an account, or to confirm that it is disabled.
+func isAwaited(a client.Account, pending []string) bool {
+	return slices.Contains(pending, a.Server) && (a.Enabled || !a.Differs)
 }
 
 // awaited returns the pending servers that may still get a change without a person's help.
@@ -105,7 +128,7 @@ func awaited(u client.User) []string {
 // belongs to another person.
 func unendedAccounts(cmd *cobra.Command, u client.User, pending []string) (all []string) {
 	for _, a := range u.Accounts {
-		mayWork := a.Unended != nil || a.Enabled && slices.Contains(pending, a.Server)
+		mayWork := a.Unended != nil || isAwaited(a, pending)
 		if mayWork && a.State != "local" && shouldEnd(cmd, u, a) {
 			all = append(all, a.Name+" on "+a.Server)
 		}

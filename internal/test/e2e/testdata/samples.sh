@@ -81,7 +81,7 @@ prepare() {
 	'failures: bcm alert list') await 'bcm alert list | grep "No other node"' ;;
 	'postgresql: bcm task show'*) add_rows 9; bcm backup run shop --wait ;;
 	'retention: bcm backup undelete'*) bcm backup remove "$(bcm backup list --quiet | tail -n 1)" --yes ;;
-	'sesam: bcm server sync status') bcm user disable otto ;;
+	'sesam: bcm server sync status') ! bcm user disable otto ;;
 	'sesam-differences: bcm server sync conflicts') disable_on_server otto; await '! bcm server sync conflicts' ;;
 	'sesam-failure: bcm node impact'*) await 'bcm node list --status offline | grep sesam-1' ;;
 	'sesam-people: bcm server sync resolve'*) take_over sesam-2 ;;
