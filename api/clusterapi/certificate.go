@@ -293,7 +293,7 @@ func createCertificate(c *rest.Call, in *PairInput) (Certificate, error) {
 	hosts, leftOut := rest.CertificateHosts(c.View, target)
 	if row.Imported {
 		err = c.HTTPSIssuer.Import(&row, in.Certificate, in.Key, target)
-	} else {
+	} else if err = checkWildcards(leftOut, in.Hosts); err == nil {
 		err = c.HTTPSIssuer.Issue(c.View, &row, append(hosts, in.Hosts...))
 	}
 

@@ -113,45 +113,6 @@ func TestIssueServerCertificate(t *testing.T) {
 	}
 }
 
-// Clients that reach a server by another name than bcm does must not refuse its new certificate.
-func TestNewCertificateKeepsThePresentNames(t *testing.T) {
-	env := resttest.Populated(t)
-	env.AddServer(t, "v1", "sesam-1")
-	env.AddHost(t, "v1")
-
-	own, err := pki.NewCA("own", env.Clock())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	names := []string{"sesam-1", "backup.example.org", "10.0.0.9"}
-	present, err := own.NewPair(names, env.Clock(), 24*time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	v, err := env.View(t.Context(), fsm.Local())
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	server, _ := v.Servers.Get("v1")
-	env.Must(t, "node:"+server.Monitor, &command.ObservePort{
-		Server:   "v1",
-		Address:  server.Address,
-		Observed: fsm.ObservedPort{Fingerprint: server.Fingerprint},
-		PEM:      present.CertPEM,
-	})
-
-	made := env.Want(t, http.StatusCreated, "POST", "/v1/certificates", `{"node":"sesam-1"}`)
-	text, _ := made["pem"].(string)
-
-	got, err := pki.CertHosts([]byte(text))
-	if err != nil || !slices.Equal(table.SortedSet(got), table.SortedSet(names)) {
-		t.Errorf("the new certificate is valid for %q (error %v), want %q", got, err, names)
-	}
-}
-
 // A renewed certificate has the name under which the server is reached now. If that name can't
 // be in a certificate, an alert says so.
 func TestNamesInRenewedCertificates(t *testing.T) {

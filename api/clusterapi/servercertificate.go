@@ -243,3 +243,14 @@ func noteLostNames(c *rest.Call, row *fsm.Certificate, names []string) {
 			", unlike the present one; clients that use such a name will refuse it")
 	}
 }
+
+// checkWildcards makes a person name the hosts that a wildcard has covered, because clients may use any of them.
+func checkWildcards(leftOut, given []string) error {
+	i := slices.IndexFunc(leftOut, func(name string) bool { return strings.HasPrefix(name, "*.") })
+	if i < 0 || len(given) > 0 {
+		return nil
+	}
+
+	return fsm.InvalidField("hosts", "the present certificate is valid for %s, and bcm issues no wildcards; "+
+		"name the hosts that clients use", leftOut[i])
+}
