@@ -19,7 +19,7 @@ type Guesses struct {
 	ResultFilters, OnlyBackups, KeepSavesets, KeepExpired bool
 	WriteExec, WriteDeny, DenialWins, SeparateTaskLists   bool
 	LenientStarts, StartAnswer, OpenHosts                 bool
-	UsualErrors, UsualIDs                  bool
+	UsualErrors, UsualIDs                                 bool
 	GuessedMembers, KnownRoles, SpareCertificate          bool
 	HiddenSecrets, KeepSessions                           bool
 }
