@@ -175,8 +175,8 @@ func TestMoveOutlivesItsLeader(t *testing.T) {
 		return nil
 	})
 
+	wantTasks(t, from, 1, serverTask{"/srv", true, 1, 1}) // the backup may end while the next leader is elected
 	g.kill(leader)
-	wantTasks(t, from, 1, serverTask{"/srv", true, 1, 1})
 
 	g.awaitTotal("/v1/moves?done=true", 1)
 	wantTasks(t, from, 1, serverTask{"/srv", false, 1, 1})
