@@ -128,6 +128,9 @@ func TestCopyStandsForItsOriginal(t *testing.T) {
 	if got := read(onTape(fullID, fsm.Succeeded)).GoodAt; got > day(1) {
 		t.Errorf("the newest backup is from %s, the time of its copy", got)
 	}
+	if got := read(onTape("SF1", fsm.Succeeded)).GoodAt; got != 0 {
+		t.Errorf("a backup of unknown age counts as one from %s", got)
+	}
 }
 
 func TestUsualInterval(t *testing.T) {

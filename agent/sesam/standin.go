@@ -26,12 +26,14 @@ func withStandIns(runs []run, pools poolRetentions, zone *time.Location) []run {
 		}
 
 		i, isListed := listed[copied.copyOf]
+		original, isDated := standIn(copied, zone)
+
 		switch {
-		case !isListed:
-			listed[copied.copyOf], runs = len(runs), append(runs, standIn(copied, zone))
-		case runs[i].isDeleted():
-			runs[i] = standIn(copied, zone)
-		case runs[i].expiresAt != 0:
+		case isDated && !isListed:
+			listed[copied.copyOf], runs = len(runs), append(runs, original)
+		case isDated && runs[i].isDeleted():
+			runs[i] = original
+		case isListed && runs[i].expiresAt != 0:
 			runs[i].expiresAt = max(runs[i].expiresAt, pools.expiryOf(copied))
 		}
 	}
@@ -39,28 +41,31 @@ func withStandIns(runs []run, pools poolRetentions, zone *time.Location) []run {
 	return runs
 }
 
-// standIn returns the original of a copy. Its time comes from its id, because the copy may be much younger.
-func standIn(copied run, zone *time.Location) run {
-	original := run{
+// standIn returns the original of a copy, if its id tells its time. The copy may be much younger.
+func standIn(copied run, zone *time.Location) (original run, isDated bool) {
+	parts := savesetID.FindStringSubmatch(copied.copyOf)
+	if parts == nil {
+		return run{}, false
+	}
+
+	start, err := time.ParseInLocation("20060102150405", parts[2], zone)
+	if err != nil {
+		return run{}, false
+	}
+
+	original = run{
 		saveset:   copied.copyOf,
-		at:        copied.at,
+		at:        min(table.At(start), copied.at),
 		client:    copied.client,
 		clientID:  copied.clientID,
 		status:    copied.status,
-		level:     copied.level,
+		level:     sesamdoc.LevelOf(parts[1]),
 		pool:      copied.pool,
 		expiresAt: copied.expiresAt,
 	}
-
-	if parts := savesetID.FindStringSubmatch(copied.copyOf); parts != nil {
-		if start, err := time.ParseInLocation("20060102150405", parts[2], zone); err == nil {
-			original.at, original.level = min(table.At(start), copied.at), sesamdoc.LevelOf(parts[1])
-		}
-	}
-
 	if original.level == fsm.Full && copied.full.At != 0 {
 		original.full = fsm.FullRun{At: original.at, Saveset: original.saveset, Bytes: copied.full.Bytes}
 	}
 
-	return original
+	return original, true
 }
