@@ -289,7 +289,8 @@ func (c *changer) update(ctx context.Context, kind fsm.RemoteKind, row, wanted r
 	}
 
 	updated, err := c.readBack(ctx, resource, row.Text(keyMember(resource)))
-	if lost := updated.Lacks(kind, others); err == nil && len(lost) > 0 {
+	lost := updated.Lacks(kind, others)
+	if err == nil && len(lost) > 0 {
 		return nil, fmt.Errorf("the server has also changed its %s; correct that on the server",
 			strings.Join(lost, ", "))
 	}

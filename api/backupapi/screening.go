@@ -162,7 +162,8 @@ func checkNotSuspicious(c *rest.Call, b *fsm.Backup) error {
 	}
 
 	choice := "give its ID to use it anyway"
-	if good := c.View.GoodBackupBefore(b); good != nil && c.Sees(good) {
+	good := c.View.GoodBackupBefore(b)
+	if good != nil && c.Sees(good) {
 		choice = "give the ID of the last good backup, " + good.ID + " from " + good.StartedAt.String() + ", or its own"
 	}
 

@@ -37,7 +37,8 @@ func CertificateHosts(v *fsm.View, target fsm.CertificateTarget) (hosts, leftOut
 // NamesOf returns the hosts for which a certificate is valid. Old ones have only a common name.
 func NamesOf(c *fsm.Certificate) []string {
 	names, _ := pki.CertHosts(c.PEM) // a row without a certificate has none
-	if chain := fsm.ParseCertificates(c.PEM); len(names) == 0 && len(chain) > 0 {
+	chain := fsm.ParseCertificates(c.PEM)
+	if len(names) == 0 && len(chain) > 0 {
 		if name := chain[0].Subject.CommonName; pki.IsHost(name) {
 			return []string{name}
 		}

@@ -27,13 +27,21 @@ func wantPeople(t *testing.T, people []preview.AccessChange, want ...string) {
 func TestPreviewOfManaging(t *testing.T) {
 	env := withPairings(t)
 	env.Want(t, 204, "DELETE", "/v1/users/ada", "")
-	env.Must(t, "user:admin", &command.CreateUser{ID: "u-zoe", Name: "zoe", Password: "hash"})
+	env.Must(t, "user:admin", &command.CreateUser{
+		ID:       "u-zoe",
+		Name:     "zoe",
+		Groups:   []string{fsm.Operators},
+		Password: "hash",
+	})
+
+	const zoe = "zoe@sesam-1 +[group OPERATOR login] -[]"
+
 	s := env.WatchServer(t, "sesam-1")
 	s.Observe(fsm.ServerUser, account("Ada", "ADMIN"), account("admin", "RESTORE"))
 
 	d := ask[sesamapi.SyncDiff](t, env, "GET", "/v1/sync/sesam-1/diff", "")
-	wantPeople(t, d.People, "zoe@sesam-1 +[login] -[]", "Ada@sesam-1 +[] -[group ADMIN login]")
-	wantPeople(t, d.WithTakeOver.People, "zoe@sesam-1 +[login] -[]")
+	wantPeople(t, d.People, zoe, "Ada@sesam-1 +[] -[group ADMIN login]")
+	wantPeople(t, d.WithTakeOver.People, zoe)
 
 	for _, want := range []string{"[user/Ada]", "was removed", "user admin {unlinked", "next login to bcm"} {
 		if got := fmt.Sprint(d.TakeOver, d.WithTakeOver); !strings.Contains(got, want) {
@@ -43,7 +51,7 @@ func TestPreviewOfManaging(t *testing.T) {
 
 	takeOver(t, s)
 	env.Mentions(t, "/v1/sync", `"status":"syncing"`, true)
-	wantPeople(t, ask[sesamapi.SyncDiff](t, env, "GET", "/v1/sync/sesam-1/diff", "").People, "zoe@sesam-1 +[login] -[]")
+	wantPeople(t, ask[sesamapi.SyncDiff](t, env, "GET", "/v1/sync/sesam-1/diff", "").People, zoe)
 }
 
 func TestPreviewNamesMembersAndDenials(t *testing.T) {

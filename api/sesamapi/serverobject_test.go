@@ -195,7 +195,8 @@ func TestFilterUsersBySyncState(t *testing.T) {
 	}
 
 	found("", "ada standalone, admin standalone, bob standalone, local standalone")
-	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed"}`)
+	env.Want(t, 200, "PATCH", "/v1/nodes/sesam-1", `{"cluster_mode":"managed","take_over":false}`)
+	env.Want(t, 200, "PATCH", "/v1/users/bob", `{"groups":["Operators"]}`)
 	found("sync=drift", "ada drift, admin drift, bob drift, local drift")
 	has := func(name, fullName string, enabled bool, groups ...string) fsm.Observed {
 		return fsm.Observed{Name: name, Facts: fsm.Facts{Enabled: enabled, Comment: fullName, Groups: groups}}

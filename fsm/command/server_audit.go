@@ -63,7 +63,8 @@ func addTrace(tx *fsm.Tx, m *fsm.RemoteObject, after *fsm.Facts, change string) 
 
 	if m.Kind == fsm.ServerACL { // the row of a list is hidden with its object
 		name, _, _ = strings.Cut(name, "/")
-		if guarded, ok := tx.ObjectOfList(m.Server, m.Name); ok && guarded.Kind.TakesLists() {
+		guarded, ok := tx.ObjectOfList(m.Server, m.Name)
+		if ok && guarded.Kind.TakesLists() {
 			object, name = fsm.ObjectRef{Noun: guarded.Kind.Noun(), ID: guarded.ID, Name: guarded.Name}, m.Name
 		} else if made := objectBeingDefined(tx, m); made != nil { // lists are reported before their objects
 			id := fsm.RemoteObjectID(m.Server, made.Kind, made.Name)
@@ -82,7 +83,8 @@ func addTrace(tx *fsm.Tx, m *fsm.RemoteObject, after *fsm.Facts, change string) 
 
 	detail := fmt.Sprintf("%s %s, %s: %s", m.Kind, name, who, change)
 	if !tx.NeedsAuditRow {
-		tx.NeedsAuditRow, tx.Object, tx.Detail = true, object, detail
+		tx.NeedsAuditRow = true
+		tx.Object, tx.Detail = object, detail
 	} else {
 		tx.AddAuditRow(object, detail)
 	}

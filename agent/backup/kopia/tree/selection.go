@@ -93,7 +93,8 @@ func (d *openDir) find(ctx context.Context, rep repo.Repository, dir *Entry, nam
 		}
 	}
 
-	if found, err = d.listing.Lookup(name); found == nil && err == nil {
+	found, err = d.listing.Lookup(name)
+	if found == nil && err == nil {
 		return Find(ctx, rep, dir, name)
 	}
 

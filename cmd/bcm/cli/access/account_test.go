@@ -29,8 +29,9 @@ func TestServerFlag(t *testing.T) {
 
 func TestCommandsNameWhatTheyCannotReach(t *testing.T) {
 	const ada = `{"name":"ada","enabled":true,"servers":[{"server":"*"}],"pending":["b","c"],"accounts":[
-		{"server":"a","name":"ada","state":"linked","unended":"it is standalone"},
-		{"server":"b","name":"ADA","state":"unlinked","managed":true,"blocks":true,"unended":"it is not linked"},
+		{"server":"a","name":"ada","state":"linked","enabled":true,"unended":"it is standalone"},
+		{"server":"b","name":"ADA","state":"unlinked","enabled":true,"managed":true,"blocks":true,
+			"unended":"it is not linked"},
 		{"server":"c","name":"ada","state":"unknown","managed":true,"reason":"no list","unended":"no list"}]}`
 
 	for _, tt := range []struct {

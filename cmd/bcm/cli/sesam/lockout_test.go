@@ -18,13 +18,13 @@ func TestManagedNamesLockedOutAccounts(t *testing.T) {
 		flags, typed, says string
 		code               int
 	}{
-		"script":                {"", "", "s1: user otto, user a/b, all accounts", usage.ExitUsage},
-		"script with --yes":     {"--yes", "", "s1: user otto, user a/b, all accounts", 0},
-		"declined":              {"", "n\n", "Continue?", 1},
-		"confirmed":             {"", "y\n", "Continue?", 0},
-		"yes":                   {"--yes", "n\n", "user otto", 0},
-		"take-over":             {"--take-over --yes", "", "s1: user a/b.", 0},
-		"take-over in a script": {"--take-over", "", "add --yes", usage.ExitUsage},
+		"script":                {"--take-over=false", "", "s1: user otto, user a/b, all accounts", usage.ExitUsage},
+		"script with --yes":     {"--take-over=false --yes", "", "s1: user otto, user a/b, all accounts", 0},
+		"declined":              {"--take-over=false", "n\n", "Continue?", 1},
+		"confirmed":             {"--take-over=false", "y\n", "Continue?", 0},
+		"yes":                   {"--take-over=false --yes", "n\n", "user otto", 0},
+		"take-over":             {"--yes", "", "s1: user a/b.", 0},
+		"take-over in a script": {"", "", "add --yes", usage.ExitUsage},
 	} {
 		w := clitest.New(t).On("GET /v1/sync/s1/diff", 200, diff).On("PATCH /v1/nodes/s1", 200, `{}`)
 		w.Stdin, w.Terminal = c.typed, c.typed != ""
@@ -60,8 +60,9 @@ func TestAsksBeforeTheClusterBeginsToDisable(t *testing.T) {
 		mode, policy, steps, flags, says string
 		code                             int
 	}{
-		{"standalone", "repair", "", "", unknown, usage.ExitUsage},
-		{"standalone", "repair", "", "--yes", unknown, 0},
+		{"standalone", "repair", "", "", "", 0},
+		{"standalone", "repair", "", "--take-over=false", unknown, usage.ExitUsage},
+		{"standalone", "repair", "", "--take-over=false --yes", unknown, 0},
 		{"managed", "report", later, "--drift repair", "s1: user later, all", usage.ExitUsage},
 		{"managed", "adopt", "", "--drift repair", unknown, usage.ExitUsage},
 		{"managed", "report", later, "--drift repair --yes", "s1: user later, all", 0},

@@ -101,7 +101,8 @@ func (h *Handler) dispatch(r *http.Request, lacks []Lack) (out any, user string,
 		return nil, c.User.Name, err
 	}
 
-	if err := contract.CheckForm(r.Method, r.URL.EscapedPath(), c.body); err != nil && h.Remote {
+	err := contract.CheckForm(r.Method, r.URL.EscapedPath(), c.body)
+	if err != nil && h.Remote {
 		return nil, c.User.Name, apierror.BadRequest("%v", err)
 	}
 

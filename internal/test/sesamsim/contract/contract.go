@@ -64,7 +64,8 @@ var Calls = sync.OnceValue(func() (all []Call) {
 func find(method, escapedPath string) (Call, bool) {
 	escapedPath = path.Clean(escapedPath)
 	for _, c := range Calls() {
-		if matches, _ := path.Match(c.Path, escapedPath); matches && c.Method == method { // the patterns are valid
+		matches, _ := path.Match(c.Path, escapedPath)
+		if matches && c.Method == method { // the patterns are valid
 			return c, true
 		}
 	}
