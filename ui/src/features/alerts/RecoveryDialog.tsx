@@ -13,7 +13,15 @@ import { JobBadge } from '../../components/runs/JobView'
 import { changeText, jobQuery } from '../../components/runs/jobs'
 import { isActive, waitText } from '../../components/runs/run'
 import { dateTime, plural } from '../../text/format'
-import { type Attempt, attackedBackups, hasPassed, queuesOf, type RecoveryOptions, recover, sourcesOf } from './recovery'
+import {
+  type Attempt,
+  attackedBackups,
+  hasPassed,
+  queuesOf,
+  type RecoveryOptions,
+  recover,
+  sourcesOf,
+} from './recovery'
 
 /** The button of the alert about encrypted files, with its dialog. */
 export function RecoveryButton() {
