@@ -87,14 +87,11 @@ export async function servers(report, window, grid) {
     await window.accessible()
     await window.picture('server-backup')
   })
-  await report.check('managing the server requires a preview and a choice', async () => {
+  await report.check('managing the server shows a preview, and takes it over by default', async () => {
     await window.go(`/nodes?node=${server.name}`)
     await page.getByRole('button', { name: 'Manage…' }).click()
     const dialog = page.getByRole('dialog', { name: `Manage ${server.name}` })
-    expect(
-      await dialog.getByRole('button', { name: 'Manage server' }).isDisabled(),
-      'it can be managed without a choice',
-    )
+    expect(await dialog.getByRole('radio', { name: 'Take over' }).isChecked(), 'a take-over is not the default')
     await dialog.getByRole('radio', { name: 'Disable' }).check()
     await dialog.getByText(/\d+ to disable/).waitFor()
     await dialog.getByRole('radio', { name: 'Take over' }).check()
