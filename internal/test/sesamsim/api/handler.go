@@ -101,7 +101,7 @@ func (h *Handler) dispatch(r *http.Request, lacks []Lack) (out any, user string,
 		return nil, c.User.Name, err
 	}
 
-	err := contract.CheckForm(r.Method, r.URL.EscapedPath(), c.body)
+	err = contract.CheckForm(r.Method, r.URL.EscapedPath(), c.body)
 	if err != nil && h.Remote {
 		return nil, c.User.Name, apierror.BadRequest("%v", err)
 	}
