@@ -61,6 +61,10 @@ func (w *world) judgeWrite(s *server, content []byte, before map[string][]string
 		}
 	}
 
+	if len(added) == 0 && len(removed) == 1 && removed[0].verb == isEnabled && removed[0].who.lacksGroup {
+		s.grouplessWrites++
+	}
+
 	for password, can := range s.probe() {
 		gained := without(can, before[password])
 		causes := filter(ungiven, func(f fact) bool { return s.concerns(f.who, password) })

@@ -46,7 +46,7 @@ func (w *world) upgrade() {
 	}
 
 	w.unjudged = false
-	w.expectNoWrite("the upgrade", filter(w.servers, w.succeeds), w.raiseFormat)
+	w.expectNoWrite(theUpgrade, filter(w.servers, w.succeeds), w.raiseFormat)
 }
 
 // acceptServer takes equal names on a managed server for the same object, as the former format did.
@@ -72,10 +72,16 @@ func (w *world) acceptServer(v *fsm.View, s *server) {
 	}
 }
 
+// theUpgrade is the one event that may write: it disables the accounts without a group.
+const theUpgrade = "the upgrade"
+
 func (w *world) expectNoWrite(event string, servers []*server, cause func()) {
 	count := func() (n int) {
 		for _, s := range servers {
 			n += s.writes
+			if event == theUpgrade {
+				n -= s.grouplessWrites
+			}
 		}
 		return n
 	}

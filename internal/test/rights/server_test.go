@@ -26,9 +26,10 @@ type body = map[string]any
 // server is a simulated SEP sesam server in this process.
 type server struct {
 	*sesamgrid.Server
-	name   string
-	writes int // by bcm
-	images []image
+	name            string
+	writes          int // by bcm
+	grouplessWrites int // those that only disable an account without a group
+	images          []image
 	observation
 }
 
