@@ -74,10 +74,8 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 			reasons = []string{"less than a day old"}
 		case newestFirst[0].Anomaly:
 			reasons = []string{"the newest backup has a suspicious result"}
-		case b.sparedUntil != 0 && b.adopted:
-			reasons = []string{fmt.Sprintf("adopted, and spared until %s", b.sparedUntil)}
 		case b.sparedUntil != 0:
-			reasons = []string{fmt.Sprintf("undeleted, and spared until %s", b.sparedUntil)}
+			reasons = []string{b.whySpared()}
 		}
 
 		if b.Protected != "" {
@@ -94,6 +92,13 @@ func (r Retention) Keep(newestFirst []RetentionCandidate, zone *time.Location, n
 	}
 
 	return kept
+}
+
+func (c RetentionCandidate) whySpared() string {
+	if c.adopted {
+		return fmt.Sprintf("adopted, and spared until %s", c.sparedUntil)
+	}
+	return fmt.Sprintf("undeleted, and spared until %s", c.sparedUntil)
 }
 
 // wantsLogOf reports whether a log is recent enough by the cluster's clock, or by the database's if that was right.

@@ -31,20 +31,8 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 		if err := CheckUnprotected(b, tx.SureTime()); err != nil {
 			return err
 		}
-
-		if err := checkNotMounted(tx, b); err != nil {
+		if err := checkNotNeeded(tx, b); err != nil {
 			return err
-		}
-		if tx.AuthorUser() != nil { // the retention keeps these by itself
-			if err := tx.CheckNoAttack(b.Task, b.ID); err != nil {
-				return err
-			}
-		}
-
-		for j := range tx.Jobs.By("backup", b.ID) {
-			if !j.Status.Ended() && !isProofBeforeBin(tx, j) {
-				return fsm.Errorf(fsm.Conflict, "backup %s is in use by %s %s", b.ID, j.Kind, j.ID)
-			}
 		}
 
 		if !tx.ReplaysBefore(2) && b.Status != fsm.Deleted {
@@ -63,6 +51,26 @@ func (c *DeleteBackup) Apply(tx *fsm.Tx) (string, error) {
 
 		return queueForget(tx, b, c.Job)
 	})
+}
+
+// checkNotNeeded returns an error if a mount, a job or the recovery from an attack needs a backup.
+func checkNotNeeded(tx *fsm.Tx, b *fsm.Backup) error {
+	if err := checkNotMounted(tx, b); err != nil {
+		return err
+	}
+	if tx.AuthorUser() != nil { // the retention keeps these by itself
+		if err := tx.CheckNoAttack(b.Task, b.ID); err != nil {
+			return err
+		}
+	}
+
+	for j := range tx.Jobs.By("backup", b.ID) {
+		if !j.Status.Ended() && !isProofBeforeBin(tx, j) {
+			return fsm.Errorf(fsm.Conflict, "backup %s is in use by %s %s", b.ID, j.Kind, j.ID)
+		}
+	}
+
+	return nil
 }
 
 // CheckUnprotected returns the error for the deletion of a pinned or held backup.

@@ -26,7 +26,8 @@ func TestRequests(t *testing.T) {
 		`POST media/create {}`:                                                  "is not in the table",
 	} {
 		words := strings.SplitN(request, " ", 3)
-		r, err := http.NewRequestWithContext(t.Context(), words[0], contract.Prefix+words[1], strings.NewReader(words[2]))
+		body := strings.NewReader(words[2])
+		r, err := http.NewRequestWithContext(t.Context(), words[0], contract.Prefix+words[1], body)
 		if err == nil {
 			err = contract.CheckRequest(r)
 		}
