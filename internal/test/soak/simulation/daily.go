@@ -24,11 +24,11 @@ func changeAllTasks(s *Simulation, r *choice.Source) error {
 // reportedBackups is the part of a history or a report that counts the backups with data.
 type reportedBackups struct {
 	Name    string
-	Total   struct{ Good, Suspicious int }
+	Total   struct{ Good, Incomplete, Suspicious int }
 	Clients []reportedBackups
 }
 
-func (r reportedBackups) count() int { return r.Total.Good + r.Total.Suspicious }
+func (r reportedBackups) count() int { return r.Total.Good + r.Total.Incomplete + r.Total.Suspicious }
 
 // judgeHistory checks that the history and the monthly reports have counted each good backup once, and for
 // its client. It stays silent after an older state, which has forgotten some.
