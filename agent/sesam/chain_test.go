@@ -143,6 +143,7 @@ func TestUsualInterval(t *testing.T) {
 		"0 280 504 528 552 576 600":           fsm.Day,     // two long outages
 		"0 24 168 192 336 360 504 528":        6 * fsm.Day, // Mondays and Tuesdays
 		"0 168 336 504 672 840":               week,
+		"0 59 991 995":                        0, // two trials, long apart
 		"0 744 1416 2160":                     28 * fsm.Day,
 	} {
 		var runs []run

@@ -30,11 +30,13 @@ func usualInterval(runs []run) time.Duration {
 		}
 
 		isOld := newest.Sub(r.at) > fsm.RecentSuccess && len(days) >= minRhythmDays
-		if isOld || scheduled.Sub(r.at) > fsm.RecentSuccess {
+		pause := later.Sub(r.at)
+		isBeforeABreak := len(pauses) > 0 && pause > fsm.RecentSuccess && pause > 2*slices.Max(pauses)
+		if isOld || isBeforeABreak || scheduled.Sub(r.at) > fsm.RecentSuccess {
 			break
 		}
 		if later != 0 {
-			pauses = append(pauses, later.Sub(r.at))
+			pauses = append(pauses, pause)
 		}
 
 		newest, later = max(newest, r.at), r.at

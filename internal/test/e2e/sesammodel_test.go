@@ -45,6 +45,10 @@ func randomTask(r *rand.Rand, name string) modelTask {
 		})
 	}
 
+	if task.period == 0 { // with more runs, it might have a usual interval, which the model leaves out
+		task.runs = task.runs[max(0, len(task.runs)-2):]
+	}
+
 	return task
 }
 
