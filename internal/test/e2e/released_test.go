@@ -41,7 +41,7 @@ func testReleasedData(t *testing.T, version released.Version) {
 		g.removeReceivers(filepath.Join(root, "receivers.json"))
 	}
 
-	g.sameRows(filepath.Join(root, "users.json"), "/v1/users/", "sync")
+	g.sameUsers(filepath.Join(root, "users.json"))
 	g.sameRows(filepath.Join(root, "backups.json"), "/v1/backups/")
 	var groups, acls struct{ Items []struct{ ID string } }
 	g.mustCall(http.MethodGet, "/v1/groups?predefined=false", nil, &groups)
@@ -357,9 +357,27 @@ func readRows(t *testing.T, path string) []map[string]any {
 // New fields are allowed, and fields listed in changing are ignored.
 func (g *testGrid) sameRows(file, path string, changing ...string) {
 	g.t.Helper()
-	before := readRows(g.t, file)
+	g.sameObjects(readRows(g.t, file), path, changing...)
+}
+
+// sameUsers is like sameRows, for users. An Auditor has no group on a server, so no account is pending for one.
+func (g *testGrid) sameUsers(file string) {
+	g.t.Helper()
+
+	users := readRows(g.t, file)
+	for _, user := range users {
+		if reflect.DeepEqual(user["groups"], []any{"Auditors"}) {
+			user["pending"], user["waiting"] = nil, nil
+		}
+	}
+
+	g.sameObjects(users, "/v1/users/", "sync")
+}
+
+func (g *testGrid) sameObjects(before []map[string]any, path string, changing ...string) {
+	g.t.Helper()
 	if len(before) == 0 {
-		g.t.Fatalf("%s lists nothing", file)
+		g.t.Fatalf("the released data lists nothing of %s", path)
 	}
 
 	for _, was := range before {
