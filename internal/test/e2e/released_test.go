@@ -360,14 +360,16 @@ func (g *testGrid) sameRows(file, path string, changing ...string) {
 	g.sameObjects(readRows(g.t, file), path, changing...)
 }
 
-// sameUsers is like sameRows, for users. An Auditor has no group on a server, so no account is pending for one.
+// sameUsers is like sameRows, for users. An Auditor has no group on a server, and so loses the accounts there.
 func (g *testGrid) sameUsers(file string) {
 	g.t.Helper()
 
 	users := readRows(g.t, file)
 	for _, user := range users {
 		if reflect.DeepEqual(user["groups"], []any{"Auditors"}) {
-			user["pending"], user["waiting"] = nil, nil
+			user["pending"], user["waiting"], user["waiting_until"] = nil, nil, nil
+			delete(user, "accounts")
+			delete(user, "differs")
 		}
 	}
 
