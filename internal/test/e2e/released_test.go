@@ -367,7 +367,10 @@ func (g *testGrid) sameUsers(file string) {
 	users := readRows(g.t, file)
 	for _, user := range users {
 		if reflect.DeepEqual(user["groups"], []any{"Auditors"}) {
-			user["pending"], user["waiting"], user["waiting_until"] = nil, nil, nil
+			for _, field := range []string{"pending", "waiting", "waiting_until"} {
+				user[field] = nil
+			}
+
 			delete(user, "accounts")
 			delete(user, "differs")
 		}
