@@ -291,3 +291,14 @@ func TestLimits(t *testing.T) {
 		t.Error("got a limited group for servers, want none")
 	}
 }
+
+func TestLimitedUserSeesNoApprovalAboutTheGrid(t *testing.T) {
+	env := newLimitedEnv(t)
+	env.Must(t, "user:admin", &command.ChangeSettings{Approval: new(true)})
+	asked := env.Want(t, 202, "PATCH", "/v1/settings", `{"approval":{"required":false}}`)
+
+	listed := env.Ask(t, "GET", "/v1/approvals", "", "Authorization", env.Outsiders["hedi"]).Body.String()
+	if strings.Contains(listed, fmt.Sprint(asked["id"])) {
+		t.Errorf("got %s, want no request about the settings", listed)
+	}
+}

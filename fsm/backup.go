@@ -164,10 +164,8 @@ var BackupSchema = table.Define(table.Schema[Backup]{
 			return b.Status == Deleted && b.Snapshot == ""
 		}),
 	},
-	Texts: func(b *Backup, emit func(string)) {
-		emit(b.Snapshot)
-		emit(b.Error)
-	},
+	Texts:       func(b *Backup, emit func(string)) { emit(b.Error) },
+	IDs:         func(b *Backup, emit func(string)) { emit(b.Snapshot) },
 	SearchIndex: true,
 	Intern: func(b *Backup, p *table.Interner) {
 		b.Run.Intern(p)

@@ -73,13 +73,15 @@ var EventSchema = table.Define(table.Schema[Event]{
 			return e.Trail.IsSide()
 		}),
 	},
+	IDs: func(e *Event, emit func(string)) {
+		emit(e.Object.ID)
+		emit(e.Caller.Token)
+	},
 	Texts: func(e *Event, emit func(string)) {
 		emit(e.By)
 		emit(e.Action)
 		emit(e.Object.Name)
-		emit(e.Object.ID)
 		emit(e.Detail)
-		emit(e.Caller.Token)
 		emit(e.Caller.Address)
 	},
 	Intern: func(e *Event, p *table.Interner) {
@@ -140,6 +142,7 @@ const (
 	SaveSnapshotAction = "snapshot.save"
 	ReadGossipAction   = "gossip.read"
 	RefusalAction      = "request.refuse" // by the API, before there was a command
+	LoginAction        = "session.create"
 	RefusedLoginAction = "login.refuse"
 	GiveUpAction       = "storage.give-up"
 )

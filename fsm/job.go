@@ -83,8 +83,8 @@ var JobSchema = table.Define(table.Schema[Job]{
 			return j.Status.Ended() && j.Report != nil
 		}),
 	}, unfinishedJobIndexes()...),
+	IDs: func(j *Job, emit func(string)) { emit(j.Backup) },
 	Texts: func(j *Job, emit func(string)) {
-		emit(j.Backup)
 		emit(j.Restore.Target)
 		emit(j.Error)
 	},

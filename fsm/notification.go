@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"bcm/fsm/table"
@@ -141,6 +142,14 @@ func (a *KnownAlert) IsSilencedBeyond(at table.Time) bool {
 
 // AlertID returns the id of an alert.
 func AlertID(kind, noun, id string) string { return kind + ":" + noun + ":" + id }
+
+// SplitAlertID is the reverse of [AlertID].
+func SplitAlertID(alert string) (kind, noun, id string) {
+	kind, object, _ := strings.Cut(alert, ":")
+	noun, id, _ = strings.Cut(object, ":")
+
+	return kind, noun, id
+}
 
 // KnownAlertSchema describes the table and its indexes.
 var KnownAlertSchema = table.Define(table.Schema[KnownAlert]{

@@ -49,8 +49,12 @@ type SesamServer struct {
 	Accounts []GroupAccount `cbor:"accounts,omitempty"`          // by group
 	Error    string         `cbor:"error,omitempty"`             // why it could not be read the last time
 	ReadAt   table.Time     `cbor:"read_at,omitempty" since:"9"` // the last confirmed read or takeover, if any
-	Sync     SyncState      `cbor:"sync"`                        // of a managed server
-	KeyPair  KeyPairState   `cbor:"pair,omitzero"`               // the state of its HTTPS certificate
+
+	// AnsweredAt is the last confirmed read. Unlike ReadAt, it outlasts a takeover and an outage.
+	AnsweredAt table.Time `cbor:"answered_at,omitempty" since:"17"`
+
+	Sync    SyncState    `cbor:"sync"`          // of a managed server
+	KeyPair KeyPairState `cbor:"pair,omitzero"` // the state of its HTTPS certificate
 
 	// WantedRead is the index of the newest request to read its users again, until the monitor has confirmed that.
 	WantedRead uint64 `cbor:"wanted_read,omitempty" since:"17"`

@@ -30,7 +30,7 @@ type accountSearch struct {
 // newAccountSearch ignores invalid values, which the filters refuse.
 func newAccountSearch(c *rest.Call) *accountSearch {
 	s := &accountSearch{view: c.View, enabled: c.Query["enabled"], rows: groupRows{}}
-	s.text = strings.ToLower(c.Query.Get("q"))
+	s.text = listing.SearchText(c.Query)
 	s.parts = strings.Split(withoutAccents(s.text), "*")
 
 	for _, ref := range c.Query["group"] {

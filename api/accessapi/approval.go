@@ -29,6 +29,7 @@ func ApprovalNoun(now func() time.Time) rest.Noun[fsm.Approval, rest.Approval] {
 		Meta:        approvalMeta,
 		Show:        rest.ShowApproval,
 		Redact:      rest.RedactApproval,
+		ForCaller:   rest.AddObstacles,
 		DefaultSort: "-created_at",
 		Filters: []listing.Filter[fsm.Approval]{
 			{
@@ -72,7 +73,11 @@ func getApproval(c *rest.Call) (rest.Approval, error) {
 	if err != nil {
 		return rest.Approval{}, err
 	}
-	return c.ShowApproval(a), nil
+
+	shown := c.ShowApproval(a)
+	rest.AddObstacles(c, a, &shown)
+
+	return shown, nil
 }
 
 // decideApproval returns a handler that grants or denies an approval, depending on the

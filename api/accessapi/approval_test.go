@@ -1,6 +1,7 @@
 package accessapi_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -102,4 +103,36 @@ func TestDeniedAndExpiredApprovals(t *testing.T) {
 	if out := env.Want(t, 200, "GET", "/v1/approvals?status=expired", ""); out["total"].(float64) != 1 {
 		t.Errorf("the approval has not expired after a day: got %v, want out.total.(float64) 1", out)
 	}
+}
+
+func TestEqualRequestsShareAnApproval(t *testing.T) {
+	env, _ := newApprovalEnv(t)
+
+	first := env.Want(t, 202, "DELETE", "/v1/backups/b1", "")
+	if second := env.Want(t, 202, "DELETE", "/v1/backups/b1", ""); second["id"] != first["id"] {
+		t.Errorf("got the approvals %v and %v, want one", first["id"], second["id"])
+	}
+}
+
+func TestApprovalSaysWhoCanDecide(t *testing.T) {
+	env, second := newApprovalEnv(t)
+	env.Must(t, "system:test", &command.CreateUser{ID: "u-otto", Name: "otto", Groups: []string{"Auditors"}})
+	path := fmt.Sprint("/v1/approvals/", env.Want(t, 202, "DELETE", "/v1/backups/b1", "")["id"])
+
+	for name, c := range map[string]struct {
+		headers           []string
+		mayGrant, mayDeny bool
+	}{
+		"its author": {mayDeny: true},
+		"another":    {headers: []string{"Authorization", second}, mayGrant: true, mayDeny: true},
+		"an auditor": {headers: []string{"Authorization", "Bearer " + env.SpeaksFor(t, "u-otto")}},
+	} {
+		got := env.Want(t, 200, "GET", path, "", c.headers...)
+		if (got["cannot_grant"] == nil) != c.mayGrant || (got["cannot_deny"] == nil) != c.mayDeny {
+			t.Errorf("%s: got %v, want may grant %v and may deny %v", name, got, c.mayGrant, c.mayDeny)
+		}
+	}
+
+	env.Mentions(t, path, `"status":"pending"`, true)
+	env.Mentions(t, "/v1/events?result=denied", "approval.", false)
 }

@@ -28,7 +28,7 @@ type Backup struct {
 	// Name of the client
 	Client string `json:"client"`
 
-	// Ids of the task and the client; only for a backup of a SEP sesam server that still has its task
+	// Ids of the task and the client; absent for a backup of a SEP sesam server that no longer has its task
 	TaskID   string `json:"task_id,omitempty"`
 	ClientID string `json:"client_id,omitempty"`
 
@@ -137,6 +137,8 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 		Meta:       rest.MetaOf(&b.Meta),
 		Run:        showRun(a, v, b.ID, &b.Run, b.Stats),
 		Client:     model.ClientName(v, b.Client),
+		TaskID:     b.Task,
+		ClientID:   b.Client,
 		Repository: model.RepositoryName(v, b.Repository),
 		Storages:   model.CurrentStorageNames(v, storagesOf(v, b)),
 		Level:      string(b.Level),
@@ -185,6 +187,7 @@ func showBackup(a *rest.API, v *fsm.View, b *fsm.Backup) Backup {
 // showForeignBackup adds the server's own data about a backup.
 func showForeignBackup(v *fsm.View, b *fsm.Backup, out *Backup) {
 	out.Origin = rest.RemoteOrigin(v, b.Node, b.UpdatedAt)
+	out.TaskID, out.ClientID = "", ""
 	if task, ok := v.RemoteObject(b.Node, fsm.ServerTask, b.Task); ok {
 		out.TaskID = task.ID
 		out.ClientID = fsm.RemoteObjectID(b.Node, fsm.ServerClient, task.Parent)

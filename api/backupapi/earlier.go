@@ -89,15 +89,41 @@ func listDeletedFiles(c *rest.Call) (FoundFiles, error) {
 		return FoundFiles{}, err
 	}
 
+	origins, err := c.Files.Origins(ctx, in[0], folder)
+	if err != nil {
+		return FoundFiles{}, err
+	}
+
 	search := newDeletedSearch(present, len(earlier))
 	for i, began := 0, time.Now(); i < len(earlier) && time.Since(began) < lookBackTimeout; i++ {
-		listing, err := c.Files.List(ctx, in[i+1], folder, backend.FilePage{Limit: entriesInMemory})
+		listing, err := listSameFolder(ctx, c.Files, in[i+1], folder, origins)
 		if err == nil || fsm.CodeOf(err) == fsm.NotFound {
 			search.add(earlier[i], listing)
 		}
 	}
 
 	return search.result(), nil
+}
+
+// listSameFolder lists the folder of another backup that was at the same place on the client. Its path in the
+// backup may differ: /docs in a backup of /srv becomes /srv/docs once the task also has /etc.
+func listSameFolder(
+	ctx context.Context,
+	files backend.Files,
+	other backend.Stored,
+	folder string,
+	origins []string,
+) (backend.FileListing, error) {
+	if len(origins) == 1 {
+		folder = origins[0]
+	}
+
+	found, err := files.Origins(ctx, other, folder)
+	if err != nil || !slices.Equal(found, origins) {
+		return backend.FileListing{}, err
+	}
+
+	return files.List(ctx, other, folder, backend.FilePage{Limit: entriesInMemory})
 }
 
 // deletedSearch collects the entries that earlier versions of a folder have in addition.

@@ -23,6 +23,10 @@ type Job struct {
 	// restore, verify, drill, forget, prune, copy, scrub, sync, certify, launch or change
 	Kind string `json:"kind"`
 
+	// The status; but partial for a restore that has left files with another content as they were, and skipped if it
+	// has restored no others
+	Result string `json:"result,omitempty"`
+
 	// For launch: name of the task on the SEP sesam server
 	Task string `json:"task,omitempty"`
 
@@ -133,6 +137,7 @@ func ShowJob(a *rest.API, v *fsm.View, j *fsm.Job) Job {
 		Meta:       rest.MetaOf(&j.Meta),
 		Run:        showRun(a, v, j.ID, model.ForeignRunOf(j), j.Stats),
 		Kind:       string(j.Kind),
+		Result:     j.Result(),
 		Backup:     j.Backup,
 		Repository: model.RepositoryName(v, j.Repository),
 		By:         j.By,

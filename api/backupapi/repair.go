@@ -2,9 +2,11 @@ package backupapi
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
+	"bcm/api/health"
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
@@ -85,7 +87,7 @@ func showRepair(v *fsm.View, r *fsm.Repository) *Repair {
 	case p.IsRunning():
 		out.Status, out.Text = "running", cmp.Or(repairStepTexts[p.Step], "starting")+describeWait(v, p.Jobs)
 	case p.Intact:
-		out.Status, out.Text = "intact", describeIntact(v, r)+describeUnreadDisks(v, r)
+		out.Status, out.Text = "intact", describeIntact(v, r)+describeMissingCopies(v, r)+describeUnreadDisks(v, r)
 	case p.Losses == "":
 		out.Status, out.Text = "incomplete", "not everything could be checked"
 	default:
@@ -134,6 +136,15 @@ func describeUnreadDisks(v *fsm.View, r *fsm.Repository) string {
 	}
 
 	return "; removable disks that are away were not read: " + strings.Join(names, ", ")
+}
+
+func describeMissingCopies(v *fsm.View, r *fsm.Repository) string {
+	complete, wanted := health.CountCompleteCopies(v, r), v.WantedCopies(r.ID)
+	if complete >= wanted {
+		return ""
+	}
+
+	return fmt.Sprintf("; it has only %d of %d complete copies", complete, wanted)
 }
 
 func describeIntact(v *fsm.View, r *fsm.Repository) string {

@@ -31,6 +31,14 @@ type Repository struct {
 	// Whether a backup was ever started in the repository
 	Filled bool `json:"filled"`
 
+	// The worst that is known: damaged, lost (some of its backups), offline, gone (a storage has left the grid),
+	// few_copies (than its clients want), behind, ahead, copying, partly_offline, whole or unused. Absent for a
+	// datastore of a SEP sesam server
+	State string `json:"state,omitempty"`
+
+	// Number of copies that its clients want
+	CopiesWanted int `json:"copies_wanted,omitempty"`
+
 	// Copy on each storage, in the order of storages
 	Copies []health.Copy `json:"copies"`
 
@@ -74,7 +82,7 @@ func repositoryTable(v *fsm.View) table.Table[fsm.Repository] { return v.Reposit
 func repositoryMeta(r *fsm.Repository) *table.Meta            { return &r.Meta }
 func repositoryID(r *fsm.Repository) string                   { return r.ID }
 
-func showRepository(_ *rest.API, v *fsm.View, r *fsm.Repository) Repository {
+func showRepository(a *rest.API, v *fsm.View, r *fsm.Repository) Repository {
 	out := Repository{
 		Meta:     rest.MetaOf(&r.Meta),
 		Name:     r.Name,
@@ -102,6 +110,11 @@ func showRepository(_ *rest.API, v *fsm.View, r *fsm.Repository) Repository {
 		out.VolumeOf = model.RepositoryName(v, r.Parent)
 	} else if v.Repositories.Has(r.ID) { // not a data store of a SEP sesam server
 		out.AutoExtend = new(!r.NoAutoExtend)
+	}
+
+	last, err := a.Metrics.Results.Read()
+	if err == nil && v.Repositories.Has(r.ID) {
+		out.State, out.CopiesWanted = string(health.RepositoryState(v, r, last)), v.WantedCopies(r.ID)
 	}
 
 	for c := range v.Clients.By("repository", v.WholeRepository(r.ID)) {

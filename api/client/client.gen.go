@@ -407,6 +407,12 @@ type Approval struct {
 	// By Requester of the change, such as user:ada
 	By string `json:"by"`
 
+	// CannotDeny The same for denying it
+	CannotDeny *string `json:"cannot_deny,omitempty"`
+
+	// CannotGrant Why the caller can't grant it; absent if the caller can, and once it is no longer pending
+	CannotGrant *string `json:"cannot_grant,omitempty"`
+
 	// Changes The settings that would change, with their values at the time of the request
 	Changes   *[]FieldChange `json:"changes,omitempty"`
 	CreatedAt time.Time      `json:"created_at"`
@@ -694,7 +700,7 @@ type Backup struct {
 	// Task Name of the task; empty for a backup without a task
 	Task string `json:"task"`
 
-	// TaskId Ids of the task and the client; only for a backup of a SEP sesam server that still has its task
+	// TaskId Ids of the task and the client; absent for a backup of a SEP sesam server that no longer has its task
 	TaskId *string `json:"task_id,omitempty"`
 
 	// Until End of the schedule window; the backup does not start or retry after it
@@ -2301,7 +2307,7 @@ type Event struct {
 	// Action Name of the action, such as user.create
 	Action string `json:"action"`
 
-	// Actor Same as by, but with a node's name instead of its id
+	// Actor Same as by, but with a node's name instead of its id, and with the user of a login
 	Actor string `json:"actor"`
 
 	// Address Network address from which the request came
@@ -2491,7 +2497,7 @@ type Figures struct {
 	Restores       int64  `json:"restores"`
 	RestoresFailed *int64 `json:"restores_failed,omitempty"`
 
-	// RestoresGood Those of the restores that have succeeded
+	// RestoresGood Those of the restores that have succeeded, and have skipped no file
 	RestoresGood *int64 `json:"restores_good,omitempty"`
 
 	// Seconds Mean duration of the backups that have stored data, in seconds
@@ -3056,7 +3062,7 @@ type HistoryDay struct {
 	Restores       int64  `json:"restores"`
 	RestoresFailed *int64 `json:"restores_failed,omitempty"`
 
-	// RestoresGood Those of the restores that have succeeded
+	// RestoresGood Those of the restores that have succeeded, and have skipped no file
 	RestoresGood *int64 `json:"restores_good,omitempty"`
 
 	// Result The worst result of its backups: failed, suspicious, missed, incomplete, good or none
@@ -3116,6 +3122,9 @@ type Impact struct {
 
 	// Jobs Ids of the restores and other jobs running on the node
 	Jobs []string `json:"jobs"`
+
+	// LosingCopy Names of clients whose copy on the node no other storage could take over now. A drain waits for one
+	LosingCopy *[]string `json:"losing_copy,omitempty"`
 
 	// NeededForMajority Whether the other managers would have no majority without it at the moment
 	NeededForMajority *bool `json:"needed_for_majority,omitempty"`
@@ -3276,6 +3285,9 @@ type Job struct {
 
 	// Repository Name of the repository
 	Repository string `json:"repository"`
+
+	// Result The status; but partial for a restore that has left files with another content as they were, and skipped if it has restored no others
+	Result *string `json:"result,omitempty"`
 
 	// RetryAt Time of the next attempt after a failure
 	RetryAt *time.Time `json:"retry_at"`
@@ -3461,6 +3473,9 @@ type KeptBackup struct {
 	// Bytes Total size of a full restore in bytes
 	Bytes int64 `json:"bytes"`
 	Keep  bool  `json:"keep"`
+
+	// Later Whether it is kept only for now: until it is a day old, or a suspicion or its time after an undeletion ends
+	Later *bool `json:"later,omitempty"`
 
 	// Reasons Rules and protections that keep the backup; empty if it would be deleted
 	Reasons   []string  `json:"reasons"`
@@ -4887,6 +4902,9 @@ type ProtectionList struct {
 	// Next Cursor of the next page; absent on the last page
 	Next *string `json:"next,omitempty"`
 
+	// ProtectedWithFailure Number of the protected clients whose last backup has failed
+	ProtectedWithFailure *int64 `json:"protected_with_failure,omitempty"`
+
 	// Total Number of items on all pages
 	Total int64 `json:"total"`
 }
@@ -5387,7 +5405,7 @@ type ReportAction struct {
 	// Kind restore, download, deletion, or retention for a change of one
 	Kind string `json:"kind"`
 
-	// Result Of a restore: its status, or unknown
+	// Result Of a restore: the result of its job, or unknown
 	Result *string `json:"result,omitempty"`
 	User   string  `json:"user"`
 }
@@ -5470,7 +5488,7 @@ type ReportTask struct {
 	Restores       int64  `json:"restores"`
 	RestoresFailed *int64 `json:"restores_failed,omitempty"`
 
-	// RestoresGood Those of the restores that have succeeded
+	// RestoresGood Those of the restores that have succeeded, and have skipped no file
 	RestoresGood *int64 `json:"restores_good,omitempty"`
 	Retention    string `json:"retention"`
 	Schedule     string `json:"schedule"`
@@ -5506,8 +5524,11 @@ type Repository struct {
 	Clients []string `json:"clients"`
 
 	// Copies Copy on each storage, in the order of storages
-	Copies    []Copy    `json:"copies"`
-	CreatedAt time.Time `json:"created_at"`
+	Copies []Copy `json:"copies"`
+
+	// CopiesWanted Number of copies that its clients want
+	CopiesWanted *int64    `json:"copies_wanted,omitempty"`
+	CreatedAt    time.Time `json:"created_at"`
 
 	// Filled Whether a backup was ever started in the repository
 	Filled bool `json:"filled"`
@@ -5542,6 +5563,9 @@ type Repository struct {
 
 	// Stale Whether the server is unreachable, so that this is its last known state
 	Stale *bool `json:"stale,omitempty"`
+
+	// State The worst that is known: damaged, lost (some of its backups), offline, gone (a storage has left the grid), few_copies (than its clients want), behind, ahead, copying, partly_offline, whole or unused. Absent for a datastore of a SEP sesam server
+	State *string `json:"state,omitempty"`
 
 	// Storages Names of the storages of the first volume; the first is the primary, to which backups are written
 	Storages  []string  `json:"storages"`
@@ -6241,6 +6265,9 @@ type SesamServer struct {
 // Session defines model for Session.
 type Session struct {
 	CreatedAt time.Time `json:"created_at"`
+
+	// Current Whether this request was made with it
+	Current   *bool     `json:"current,omitempty"`
 	ExpiresAt time.Time `json:"expires_at"`
 
 	// From Network address of the login; empty for a session from an older version
@@ -6348,8 +6375,11 @@ type Slot struct {
 type Slots struct {
 	// Items The next slots; for a disabled or paused schedule, those that it would have
 	Items []Slot `json:"items"`
-	Total int64  `json:"total"`
-	Zone  string `json:"zone"`
+
+	// Jitter Each task starts up to this long after a slot; absent if all start at once
+	Jitter *string `json:"jitter,omitempty"`
+	Total  int64   `json:"total"`
+	Zone   string  `json:"zone"`
 }
 
 // Snapshot defines model for Snapshot.
@@ -6903,6 +6933,9 @@ type Task struct {
 	// MaxRuntime Maximum duration of an attempt, which then fails; empty means no limit
 	MaxRuntime string `json:"max_runtime"`
 	Name       string `json:"name"`
+
+	// NextAt Next start by its schedule, with the delay of the jitter; absent if there is none, and for a server's task
+	NextAt *time.Time `json:"next_at,omitempty"`
 
 	// Nodes Names of the backup managers that may run the task; empty leaves the choice to the grid
 	Nodes []string `json:"nodes"`
@@ -7563,7 +7596,7 @@ type ExplainAccessParams struct {
 
 // ListACLsParams defines parameters for ListACLs.
 type ListACLsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: object, created_at, updated_at. Default: object
@@ -7686,7 +7719,7 @@ type SilenceAlertParams struct {
 
 // ListAPITokensParams defines parameters for ListAPITokens.
 type ListAPITokensParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, expires_at, created_at, updated_at, user. Default: -created_at
@@ -7746,7 +7779,7 @@ type RevokeAPITokenParams struct {
 
 // ListApprovalsParams defines parameters for ListApprovals.
 type ListApprovalsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, by, action, status, expires_at. Default: -created_at
@@ -7818,7 +7851,7 @@ type GrantApprovalParams struct {
 
 // ListAssignmentsParams defines parameters for ListAssignments.
 type ListAssignmentsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: client, created_at, updated_at. Default: client
@@ -7881,7 +7914,7 @@ type AssignServerParams struct {
 
 // ListBackupsParams defines parameters for ListBackups.
 type ListBackupsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, started_at, finished_at, status, task, client, node, bytes, new_bytes, files. Default: -created_at
@@ -8400,7 +8433,7 @@ type ListBucketCostsParams struct {
 	// Bucket Id or name of the bucket, or the name of its storage
 	Bucket *[]string `form:"bucket,omitempty" json:"bucket,omitempty"`
 
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: repository, cost, stored, downloaded, requests. Default: -cost,-stored,repository
@@ -8427,7 +8460,7 @@ type ListBucketCostsParams struct {
 
 // ListBucketsParams defines parameters for ListBuckets.
 type ListBucketsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, used, created_at, updated_at. Default: name
@@ -8523,7 +8556,7 @@ type RotateCAParams struct {
 
 // ListCertificatesParams defines parameters for ListCertificates.
 type ListCertificatesParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: not_after, node, kind, created_at, updated_at. Default: not_after
@@ -8628,7 +8661,7 @@ type RotateCertificateParams struct {
 
 // ListClientsParams defines parameters for ListClients.
 type ListClientsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, address, created_at, updated_at. Default: name
@@ -9042,7 +9075,7 @@ type ApplyConfigParams struct {
 
 // ListCredentialsParams defines parameters for ListCredentials.
 type ListCredentialsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, type, rank, created_at, updated_at. Default: rank,name
@@ -9129,7 +9162,7 @@ type UpdateCredentialParams struct {
 
 // ListDrillsParams defines parameters for ListDrills.
 type ListDrillsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node. Default: -created_at
@@ -9195,7 +9228,7 @@ type CancelDrillParams struct {
 
 // ListEventsParams defines parameters for ListEvents.
 type ListEventsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, by, action. Default: -created_at
@@ -9210,7 +9243,7 @@ type ListEventsParams struct {
 	// Routine Only the events of routine runs of frequent tasks, or only the others: true, false
 	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
 
-	// By Author of the change, such as user:ada
+	// By Author of the change, such as user:ada; a user's logins are included
 	By *[]string `form:"by,omitempty" json:"by,omitempty"`
 
 	// Action Action, such as user.create
@@ -9306,7 +9339,7 @@ type FindFilesAnywhereParams struct {
 
 // ListGroupsParams defines parameters for ListGroups.
 type ListGroupsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, rank, enabled, members, created_at, updated_at. Default: -rank,name
@@ -9432,7 +9465,7 @@ type GetHistoryParams struct {
 
 // ListJobsParams defines parameters for ListJobs.
 type ListJobsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node, kind, repository. Default: -created_at
@@ -9561,7 +9594,7 @@ type JoinParams struct {
 
 // ListJoinTokensParams defines parameters for ListJoinTokens.
 type ListJoinTokensParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, expires_at, created_at, updated_at. Default: -created_at
@@ -9819,7 +9852,7 @@ type ReplaceRecoveryCodesParams struct {
 
 // ListMovesParams defines parameters for ListMoves.
 type ListMovesParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: client, updated_at. Default: client
@@ -9864,7 +9897,7 @@ type MoveClientsParams struct {
 
 // ListNodesParams defines parameters for ListNodes.
 type ListNodesParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, status, mode, site, address, version, used, last_seen, certificate_not_after, created_at, updated_at. Default: name
@@ -10011,7 +10044,7 @@ type DrainNodeParams struct {
 
 // ListNodeEventsParams defines parameters for ListNodeEvents.
 type ListNodeEventsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, by, action. Default: -created_at
@@ -10026,7 +10059,7 @@ type ListNodeEventsParams struct {
 	// Routine Only the events of routine runs of frequent tasks, or only the others: true, false
 	Routine *[]string `form:"routine,omitempty" json:"routine,omitempty"`
 
-	// By Author of the change, such as user:ada
+	// By Author of the change, such as user:ada; a user's logins are included
 	By *[]string `form:"by,omitempty" json:"by,omitempty"`
 
 	// Action Action, such as user.create
@@ -10074,6 +10107,9 @@ type ListNodeFilesParams struct {
 
 // GetNodeImpactParams defines parameters for GetNodeImpact.
 type GetNodeImpactParams struct {
+	// Draining Nodes that will be drained at the same time
+	Draining *[]string `form:"draining,omitempty" json:"draining,omitempty"`
+
 	// Consistent Return the latest state of the cluster, not only this manager's state
 	Consistent *bool `form:"consistent,omitempty" json:"consistent,omitempty"`
 
@@ -10086,7 +10122,7 @@ type GetNodeImpactParams struct {
 
 // ListNodeObjectsParams defines parameters for ListNodeObjects.
 type ListNodeObjectsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, kind, status, parent, at, updated_at. Default: name
@@ -10176,7 +10212,7 @@ type StartTaskParams struct {
 
 // ListNotificationsParams defines parameters for ListNotifications.
 type ListNotificationsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at. Default: -created_at
@@ -10206,7 +10242,7 @@ type ListNotificationsParams struct {
 
 // ListProtectionParams defines parameters for ListProtection.
 type ListProtectionParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, origin, used, backed_up_at, newest_backup_at. Default: status,backed_up_at
@@ -10239,7 +10275,7 @@ type ListProtectionParams struct {
 
 // ListProvidersParams defines parameters for ListProviders.
 type ListProvidersParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name
@@ -10350,7 +10386,7 @@ type TestProviderParams struct {
 
 // ListReceiversParams defines parameters for ListReceivers.
 type ListReceiversParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at, updated_at. Default: name
@@ -10530,7 +10566,7 @@ type GetReportPageParams struct {
 
 // ListRepositoriesParams defines parameters for ListRepositories.
 type ListRepositoriesParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, size, created_at, updated_at. Default: name
@@ -10761,7 +10797,7 @@ type VerifyRepositoryParams struct {
 
 // ListRestoresParams defines parameters for ListRestores.
 type ListRestoresParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node. Default: -created_at
@@ -10842,7 +10878,7 @@ type UndoRestoreParams struct {
 
 // ListSchedulesParams defines parameters for ListSchedules.
 type ListSchedulesParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, cron, zone, enabled, created_at, updated_at. Default: name
@@ -10965,7 +11001,7 @@ type NextSlotsParams struct {
 
 // ListServersParams defines parameters for ListServers.
 type ListServersParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, status, mode, site, address, version, used, last_seen, certificate_not_after, created_at, updated_at. Default: name
@@ -11019,7 +11055,7 @@ type GetServerParams struct {
 
 // ListSessionsParams defines parameters for ListSessions.
 type ListSessionsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: user, seen_at, created_at. Default: -created_at
@@ -11139,7 +11175,7 @@ type StreamParams struct {
 
 // ListSyncParams defines parameters for ListSync.
 type ListSyncParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: node, status, updated_at. Default: node
@@ -11223,7 +11259,7 @@ type GetSyncDiffParams struct {
 
 // ListTasksParams defines parameters for ListTasks.
 type ListTasksParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, client, schedule, level, priority, enabled, created_at, updated_at. Default: name
@@ -11352,7 +11388,7 @@ type PreviewRetentionParams struct {
 
 // ListUnknownRepositoriesParams defines parameters for ListUnknownRepositories.
 type ListUnknownRepositoriesParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name
@@ -11397,7 +11433,7 @@ type ListUpcomingParams struct {
 
 // ListUsersParams defines parameters for ListUsers.
 type ListUsersParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: name, full_name, email, enabled, origin, created_at, updated_at. Default: name
@@ -11514,7 +11550,7 @@ type ResetFactorsParams struct {
 
 // ListVerificationsParams defines parameters for ListVerifications.
 type ListVerificationsParams struct {
-	// Q Returns only objects whose id, name or other texts contain this, regardless of case
+	// Q Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters
 	Q *string `form:"q,omitempty" json:"q,omitempty"`
 
 	// Sort Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node. Default: -created_at
@@ -35848,6 +35884,18 @@ func NewGetNodeImpactRequest(server string, node string, params *GetNodeImpactPa
 		// styled parameters, preserving literal commas as delimiters
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
+
+		if params.Draining != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "draining", *params.Draining, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
 
 		if params.Consistent != nil {
 

@@ -20,7 +20,7 @@ type Event struct {
 	// system:WHAT
 	By string `json:"by"`
 
-	// Same as by, but with a node's name instead of its id
+	// Same as by, but with a node's name instead of its id, and with the user of a login
 	Actor string `json:"actor"`
 
 	// Name of the action, such as user.create
@@ -85,7 +85,7 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 	return Event{
 		Meta:    rest.MetaOf(&e.Meta),
 		By:      e.By,
-		Actor:   rest.Actor(v, e.By),
+		Actor:   rest.Actor(v, actorOf(e)),
 		Action:  e.Action,
 		Object:  model.ObjectOf(e.Object.Noun, e.Object.ID, e.Object.Name),
 		Result:  resultOf(e),
@@ -96,6 +96,20 @@ func showEvent(_ *rest.API, v *fsm.View, e *fsm.Event) Event {
 		TokenCreator: e.Caller.Creator,
 		Address:      e.Caller.Address,
 	}
+}
+
+// actorOf returns who has acted. The system makes a session, but the user has logged in.
+func actorOf(e *fsm.Event) string {
+	if e.Action == fsm.LoginAction && e.Result == "" {
+		return "user:" + e.Object.Name
+	}
+
+	return e.By
+}
+
+// isBy also takes the refused logins under a user's name.
+func isBy(e *fsm.Event, actor string) bool {
+	return actor == e.By || actor == actorOf(e) || e.Action == fsm.RefusedLoginAction && actor == "user:"+e.Object.Name
 }
 
 func hideCommandsInEvent(f *hiding.Filter, e *fsm.Event) bool {
@@ -142,7 +156,7 @@ func EventNoun() rest.Noun[fsm.Event, Event] {
 		Filters: []listing.Filter[fsm.Event]{
 			listing.Bool("routine", "Only the events of routine runs of frequent tasks, or only the others",
 				func(e *fsm.Event) bool { return e.Trail == fsm.RoutineTrail }),
-			equals("by", "Author of the change, such as user:ada", func(e *fsm.Event) string { return e.By }),
+			{Name: "by", Summary: "Author of the change, such as user:ada; a user's logins are included", Has: isBy},
 			equals("action", "Action, such as user.create", func(e *fsm.Event) string { return e.Action }),
 			equals("kind", "Kind of object, such as users", func(e *fsm.Event) string { return e.Object.Noun }),
 			{
@@ -168,7 +182,7 @@ func EventNoun() rest.Noun[fsm.Event, Event] {
 				Index: table.ChangedIndex, // events never change, so their index has the order of creation
 				Key:   func(_ *fsm.View, e *fsm.Event) string { return table.TimeKey(table.Time(e.Index)) },
 			},
-			listing.ByName("by", func(e *fsm.Event) string { return e.By }),
+			listing.ByName("by", actorOf),
 			listing.ByName("action", func(e *fsm.Event) string { return e.Action }),
 		},
 		MatchRelated: func(v *fsm.View, q string) func(e *fsm.Event) bool {

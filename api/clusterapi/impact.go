@@ -24,6 +24,9 @@ type Impact struct {
 	// Names of clients whose backups would wait for a complete copy or for the return of the node
 	Waiting []string `json:"waiting"`
 
+	// Names of clients whose copy on the node no other storage could take over now. A drain waits for one
+	LosingCopy []string `json:"losing_copy,omitempty"`
+
 	// Repositories whose only complete copy is on this node
 	OnlyCopies []OnlyCopies `json:"only_copies"`
 
@@ -88,6 +91,21 @@ func showOnlyCopies(c *rest.Call, volume *fsm.Repository, storage string) OnlyCo
 	}
 }
 
+// viewWithDrains returns the view in which the nodes of the parameter draining take no more work.
+func viewWithDrains(c *rest.Call) (*fsm.View, error) {
+	var nodes []*fsm.Node
+	for _, ref := range c.Query["draining"] {
+		n, err := rest.Find(c.View.Nodes, "node", ref)
+		if err != nil {
+			return nil, err
+		}
+
+		nodes = append(nodes, n)
+	}
+
+	return placement.WhileDraining(c.View, nodes...), nil
+}
+
 func nodeImpact(c *rest.Call) (Impact, error) {
 	n, err := rest.Find(c.View.Nodes, "node", c.PathParam("node"))
 	if err != nil {
@@ -102,12 +120,18 @@ func nodeImpact(c *rest.Call) (Impact, error) {
 		return names
 	}
 
-	i := placement.ImpactOf(c.View, n)
+	v, err := viewWithDrains(c)
+	if err != nil {
+		return Impact{}, err
+	}
+
+	i := placement.ImpactOf(v, n)
 	out := Impact{
 		Node:          n.Name,
 		Clients:       names(i.Clients),
 		WithoutRunner: names(i.StrandedClients),
 		Waiting:       names(i.Waiting),
+		LosingCopy:    names(placement.LosingCopy(v, n, c.Now())),
 		OnlyVoter:     isOnlyVoter(c, n),
 		Transfers:     showTransfers(c.API, c.View, n),
 		OnlyCopies:    []OnlyCopies{},

@@ -157,7 +157,7 @@ func showNode(a *rest.API, v *fsm.View, n *fsm.Node) Node {
 		Address:     n.Address(),
 		Addresses:   Addresses(n.Addresses),
 		Version:     n.Version,
-		LastSeen:    model.TimeOrNil(n.LastSeen),
+		LastSeen:    model.TimeOrNil(lastSeen(v, n)),
 		Capacity:    model.CapacityOf(n),
 		Slots:       n.Slots,
 		Parallel:    n.Parallel,
@@ -277,7 +277,8 @@ func NodeNoun() rest.Noun[fsm.Node, Node] {
 				"List a folder on a node, as its agent sees it now", rest.Handle(taskapi.ListNodeFolder),
 				taskapi.FolderParam()),
 			rest.Get("/v1/nodes/{node}/impact", fsm.DataRead, "getNodeImpact",
-				"Show what would fail or be lost without a node", rest.Handle(nodeImpact)),
+				"Show what would fail or be lost without a node", rest.Handle(nodeImpact),
+				rest.Param{Name: "draining", Kind: "array", Summary: "Nodes that will be drained at the same time"}),
 		},
 	}
 }
@@ -296,4 +297,14 @@ func getNode(c *rest.Call) (Node, error) {
 		return Node{}, err
 	}
 	return rest.ShowTo(c, n, showNode, redactNode), nil
+}
+
+// lastSeen returns when a node has last answered. A server goes offline only after each manager has waited for it.
+func lastSeen(v *fsm.View, n *fsm.Node) table.Time {
+	s, ok := v.Servers.Get(n.ID)
+	if ok && n.Status == fsm.Offline && s.AnsweredAt != 0 {
+		return s.AnsweredAt
+	}
+
+	return n.LastSeen
 }

@@ -178,6 +178,17 @@ func TestOutdatedPreviewIsRefused(t *testing.T) {
 	env.Want(t, 412, "POST", "/v1/config/apply", resttest.JSONOf(t, in))
 }
 
+func TestRepeatedConfirmationChangesNothing(t *testing.T) {
+	env := resttest.New(t)
+	in := configapi.ApplyInput{YAML: goodStart, Confirmation: dryRun}
+	in.Confirmation = configapi.Confirmation{Digest: apply(t, env, in).Digest}
+	apply(t, env, in)
+
+	if again := apply(t, env, in); len(again.Changes) != 0 {
+		t.Errorf("got the changes %+v, want none", again.Changes)
+	}
+}
+
 func TestChangesNeedTheirRights(t *testing.T) {
 	env := resttest.Populated(t)
 	env.Want(t, 201, "POST", "/v1/users", `{"name":"eve","password":"correct horse battery","groups":["Auditors"]}`)

@@ -297,7 +297,8 @@ func checkSetting(t *testing.T, method, name, kind string) {
 func wantEqualGrids(t *testing.T, got, want *resttest.Env) {
 	t.Helper()
 	ids := cmpopts.IgnoreMapEntries(func(key string, _ any) bool {
-		return slices.Contains([]string{"id", "object_id", "index", "created_at", "updated_at", "seen_at"}, key)
+		// The jitter in next_at comes from the id.
+		return slices.Contains(strings.Fields("id object_id index created_at updated_at seen_at next_at"), key)
 	})
 	byName := cmpopts.SortSlices(func(a, b any) bool {
 		return fmt.Sprint(at(a, "name"), at(a, "object"), a) < fmt.Sprint(at(b, "name"), at(b, "object"), b)

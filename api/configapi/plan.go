@@ -236,7 +236,10 @@ func (p *planner) finish(confirmed Confirmation) (Plan, error) {
 
 	plan := Plan{Changes: []ObjectChange{}, Waiting: p.waits.texts(), Applied: !confirmed.DryRun}
 	plan.Digest = hex.EncodeToString(digest.Sum(nil)[:12])
-	if cmp.Or(confirmed.Digest, plan.Digest) != plan.Digest {
+
+	// A request that is repeated after a lost response finds nothing left to do, which needs no confirmation.
+	isLeft := func(change *plannedChange) bool { return change.Approval == "" }
+	if cmp.Or(confirmed.Digest, plan.Digest) != plan.Digest && slices.ContainsFunc(p.changes, isLeft) {
 		return Plan{}, fsm.Errorf(fsm.Precondition, "the grid has changed since the preview; look at the changes again")
 	}
 

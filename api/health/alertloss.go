@@ -118,8 +118,18 @@ func (a *collector) checkDamage(last LastResults) {
 	a.checkFailedReads(last)
 }
 
-// checkDamagedBackups reports repositories whose last full verification found damaged backups that
-// still exist, and that neither count as lost nor have been read since.
+// stillDamaged returns the backups that a verification has found damaged, and that neither count as lost nor have
+// been read since.
+func stillDamaged(v *fsm.View, j *fsm.Job) []*fsm.Backup {
+	return slices.DeleteFunc(DamagedBackups(v, j), func(b *fsm.Backup) bool {
+		c := v.Condition(b)
+		inSecondaryCopy := c.Integrity.IsRestorable() && b.ProvedAt <= j.FinishedAt
+
+		return c.IsLostOnSite() || c.Integrity != fsm.BackupDamaged && !inSecondaryCopy
+	})
+}
+
+// checkDamagedBackups reports repositories whose last full verification found backups that are still damaged.
 func (a *collector) checkDamagedBackups(last LastResults) {
 	v := a.View
 	for r := range v.Repositories.All() {
@@ -128,12 +138,7 @@ func (a *collector) checkDamagedBackups(last LastResults) {
 			continue
 		}
 
-		damaged := slices.DeleteFunc(DamagedBackups(v, j), func(b *fsm.Backup) bool {
-			c := v.Condition(b)
-			inSecondaryCopy := c.Integrity.IsRestorable() && b.ProvedAt <= j.FinishedAt
-
-			return !a.Sees(b) || c.IsLostOnSite() || c.Integrity != fsm.BackupDamaged && !inSecondaryCopy
-		})
+		damaged := slices.DeleteFunc(stillDamaged(v, j), func(b *fsm.Backup) bool { return !a.Sees(b) })
 		if len(damaged) == 0 {
 			continue
 		}

@@ -105,8 +105,8 @@ func (p *JudgedClient) newestBackupAt(in ProtectionInput) table.Time {
 	return newest
 }
 
-// lastFailure returns the most recent failure among the last backups of the client's tasks, or nil.
-func (p *JudgedClient) lastFailure(last LastResults) *BackupFailure {
+// LastFailure returns the most recent failure among the last backups of the client's tasks, or nil.
+func (p *JudgedClient) LastFailure(last LastResults) *BackupFailure {
 	var newest *BackupFailure
 
 	for i := range p.Tasks {

@@ -109,7 +109,7 @@ func (p *JudgedClient) Show(in ProtectionInput) ClientProtection {
 	}
 
 	out.NewestBackupAt = model.TimeOrNil(p.newestBackupAt(in))
-	out.Failure = p.lastFailure(in.Last)
+	out.Failure = p.LastFailure(in.Last)
 	out.Used = usedByClient(in.View, p.Client)
 	if p.QuotaFull {
 		out.OverQuota = p.Client.Repository

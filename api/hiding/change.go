@@ -166,7 +166,7 @@ func (f *Filter) checkACLChange(noun, ref string) error {
 
 // checkAlert refuses to silence an alert that also concerns other clients than those of a limited user.
 func (f *Filter) checkAlert(id string) error {
-	noun, object := objectOfAlert(id)
+	_, noun, object := fsm.SplitAlertID(id)
 	row := Find(f.view, noun, object)
 	err := f.Check(row)
 	if err != nil || f.scope == nil || f.belongsToScope(row) {

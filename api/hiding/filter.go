@@ -139,13 +139,9 @@ func (f *Filter) SeesObject(noun, id string) bool {
 
 // SeesAlert reports whether the user may see the object of the alert with an id; see
 // [fsm.AlertID].
-func (f *Filter) SeesAlert(id string) bool { return f.SeesObject(objectOfAlert(id)) }
-
-func objectOfAlert(alert string) (noun, id string) {
-	_, object, _ := strings.Cut(alert, ":")
-	noun, id, _ = strings.Cut(object, ":")
-
-	return noun, id
+func (f *Filter) SeesAlert(id string) bool {
+	_, noun, object := fsm.SplitAlertID(id)
+	return f.SeesObject(noun, object)
 }
 
 // seesNode reports whether the user may see a node. The agent of a client is hidden with the

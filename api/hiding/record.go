@@ -15,6 +15,11 @@ func (f *Filter) seesApproval(a *fsm.Approval) bool {
 		return false
 	}
 
+	isAboutGrid := len(f.guardsOf(a)) == 0
+	if f.scope != nil && isAboutGrid && a.By != "user:"+f.user.Name {
+		return false
+	}
+
 	return f.seesAll(a.Mentioned())
 }
 
@@ -35,7 +40,7 @@ func (f *Filter) seesNotification(n *fsm.Notification) bool {
 	}
 
 	first := n.Alerts[0]
-	_, object := objectOfAlert(first.ID)
+	_, _, object := fsm.SplitAlertID(first.ID)
 
 	return f.SeesAlert(first.ID) && !f.mentions(first.Text) && !f.mentionsDenied(object, first.Text)
 }

@@ -50,7 +50,8 @@ type Param struct {
 // Params returns the query parameters of the list.
 func (l *Listing[T]) Params() []Param {
 	params := []Param{
-		{"q", "string", "Returns only objects whose id, name or other texts contain this, regardless of case"},
+		{"q", "string", "Returns only objects whose name or other texts contain this, regardless of case; " +
+			"an id matches whole, or by at least 8 characters"},
 		{"sort", "string", "Fields to sort by, separated by commas; - before a field sorts it in descending order: " +
 			strings.Join(l.orderNames(), ", ") + ". Default: " + l.DefaultSort},
 		{
@@ -90,7 +91,7 @@ func (l *Listing[T]) ParseQuery(v *fsm.View, params url.Values, scope []Conditio
 		table:      l.Table(v),
 		meta:       l.Meta,
 		foreign:    Chain[T](),
-		searchText: strings.ToLower(params.Get("q")),
+		searchText: SearchText(params),
 		sortParam:  cmp.Or(params.Get("sort"), l.DefaultSort),
 	}
 
@@ -123,6 +124,9 @@ func (l *Listing[T]) ParseQuery(v *fsm.View, params url.Values, scope []Conditio
 
 	return q, nil
 }
+
+// SearchText returns the parameter q as it is compared. Pasted texts often end with a space.
+func SearchText(params url.Values) string { return strings.ToLower(strings.TrimSpace(params.Get("q"))) }
 
 // ParseLimit returns the page size that the parameter limit requests, or the default.
 func ParseLimit(params url.Values) (int, error) {

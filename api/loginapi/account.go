@@ -96,7 +96,7 @@ func changePassword(c *rest.Call, in *PasswordChange) error {
 		return fsm.Errorf(fsm.Conflict, "user %s comes from a provider; change the password there", c.User.Name)
 	}
 
-	user, err := checkPassword(c, c.User.Name, in.Old)
+	user, err := checkPresentPassword(c, in)
 	if err != nil {
 		return err
 	}
@@ -119,4 +119,16 @@ func changePassword(c *rest.Call, in *PasswordChange) error {
 	})
 
 	return err
+}
+
+// checkPresentPassword is [checkPassword] for a change, whose first attempt may have set the new password already.
+func checkPresentPassword(c *rest.Call, in *PasswordChange) (*fsm.User, error) {
+	if c.IsRepeated() {
+		user, err := checkPassword(c, c.User.Name, in.New)
+		if user != nil || err != nil {
+			return user, err
+		}
+	}
+
+	return checkPassword(c, c.User.Name, in.Old)
 }

@@ -30,6 +30,9 @@ type Session struct {
 	SeenAt time.Time `json:"seen_at"`
 
 	ExpiresAt time.Time `json:"expires_at"`
+
+	// Whether this request was made with it
+	Current bool `json:"current,omitempty"`
 }
 
 // SessionNoun defines sessions.
@@ -44,6 +47,7 @@ func SessionNoun() rest.Noun[fsm.Token, Session] {
 		Table:       func(v *fsm.View) table.Table[fsm.Token] { return v.Tokens },
 		Meta:        meta,
 		Show:        showSession,
+		ForCaller:   func(c *rest.Call, t *fsm.Token, s *Session) { s.Current = c.Token != nil && c.Token.ID == t.ID },
 		DefaultSort: "-created_at",
 		Filters:     []listing.Filter[fsm.Token]{accessapi.ByTokenUser()},
 		Orders: []listing.Order[fsm.Token]{

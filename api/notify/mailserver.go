@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	netmail "net/mail"
 	"os"
@@ -208,6 +209,8 @@ func (s *MailServer) explainDialError(err error) error {
 		advice = " does not begin with TLS on this port. Use --security starttls"
 	case strings.Contains(err.Error(), "does not support STARTTLS"):
 		advice = " offers no encryption on this port. Use another port, or --security none"
+	case errors.Is(err, io.EOF):
+		advice = " has closed the connection. Check that this is its port for SMTP"
 	case silent && s.Security != fsm.ImplicitTLS:
 		advice = " does not answer. If this port begins with TLS, as 465 does, use --security tls"
 	}

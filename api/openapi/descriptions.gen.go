@@ -414,7 +414,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Backup.Task": "Name of the task; empty for a backup without a task",
 
-	"bcm/api/backupapi.Backup.TaskID": "Ids of the task and the client; only for a backup of a SEP sesam server that still has its task",
+	"bcm/api/backupapi.Backup.TaskID": "Ids of the task and the client; absent for a backup of a SEP sesam server that no longer has its task",
 
 	"bcm/api/backupapi.Backup.TestedAt": "Time of the last successful restore drill of the backup",
 
@@ -682,6 +682,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Job.Repository": "Name of the repository",
 
+	"bcm/api/backupapi.Job.Result": "The status; but partial for a restore that has left files with another content as they were, and skipped if it has restored no others",
+
 	"bcm/api/backupapi.Job.Server": "For sync and certify: name of the SEP sesam server, or for certify of a manager",
 
 	"bcm/api/backupapi.Job.Snapshot": "For a restore from a repository instead of a backup: the snapshot",
@@ -786,6 +788,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/backupapi.Repository.Copies": "Copy on each storage, in the order of storages",
 
+	"bcm/api/backupapi.Repository.CopiesWanted": "Number of copies that its clients want",
+
 	"bcm/api/backupapi.Repository.Filled": "Whether a backup was ever started in the repository",
 
 	"bcm/api/backupapi.Repository.OldCopies": "Data on storages that the repository has left",
@@ -797,6 +801,8 @@ var descriptions = map[string]string{
 	"bcm/api/backupapi.Repository.Repair": "The running or last repair",
 
 	"bcm/api/backupapi.Repository.Space": "Space of a datastore of a SEP sesam server, if the server reports it",
+
+	"bcm/api/backupapi.Repository.State": "The worst that is known: damaged, lost (some of its backups), offline, gone (a storage has left the grid), few_copies (than its clients want), behind, ahead, copying, partly_offline, whole or unused. Absent for a datastore of a SEP sesam server",
 
 	"bcm/api/backupapi.Repository.Storages": "Names of the storages of the first volume; the first is the primary, to which backups are written",
 
@@ -1176,7 +1182,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/clusterapi.Event.Action": "Name of the action, such as user.create",
 
-	"bcm/api/clusterapi.Event.Actor": "Same as by, but with a node's name instead of its id",
+	"bcm/api/clusterapi.Event.Actor": "Same as by, but with a node's name instead of its id, and with the user of a login",
 
 	"bcm/api/clusterapi.Event.Address": "Network address from which the request came",
 
@@ -1209,6 +1215,8 @@ var descriptions = map[string]string{
 	"bcm/api/clusterapi.Impact.DrillTasks": "Names of the tasks whose restore drills run only on this node; absent if there are none",
 
 	"bcm/api/clusterapi.Impact.Jobs": "Ids of the restores and other jobs running on the node",
+
+	"bcm/api/clusterapi.Impact.LosingCopy": "Names of clients whose copy on the node no other storage could take over now. A drain waits for one",
 
 	"bcm/api/clusterapi.Impact.NeededForMajority": "Whether the other managers would have no majority without it at the moment",
 
@@ -1924,6 +1932,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/loginapi.ProviderUserChange.Detail": "The reason for a suspension, or else the new groups",
 
+	"bcm/api/loginapi.Session.Current": "Whether this request was made with it",
+
 	"bcm/api/loginapi.Session.From": "Network address of the login; empty for a session from an older version",
 
 	"bcm/api/loginapi.Session.Method": "password, oidc, or browser for a command line that the console has confirmed",
@@ -2300,7 +2310,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.Figures.NewBytes": "Bytes that backups have written to storage",
 
-	"bcm/api/reportapi.Figures.RestoresGood": "Those of the restores that have succeeded",
+	"bcm/api/reportapi.Figures.RestoresGood": "Those of the restores that have succeeded, and have skipped no file",
 
 	"bcm/api/reportapi.Figures.Seconds": "Mean duration of the backups that have stored data, in seconds",
 
@@ -2340,7 +2350,7 @@ var descriptions = map[string]string{
 
 	"bcm/api/reportapi.ReportAction.Kind": "restore, download, deletion, or retention for a change of one",
 
-	"bcm/api/reportapi.ReportAction.Result": "Of a restore: its status, or unknown",
+	"bcm/api/reportapi.ReportAction.Result": "Of a restore: the result of its job, or unknown",
 
 	"bcm/api/reportapi.ReportClient.Copies": "Number of storages from which the newest backups could be restored",
 
@@ -2397,6 +2407,10 @@ var descriptions = map[string]string{
 	"bcm/api/rest.Approval.Backups": "The first 1000 backups that would go, now or later, or lose their protection. Only while pending",
 
 	"bcm/api/rest.Approval.By": "Requester of the change, such as user:ada",
+
+	"bcm/api/rest.Approval.CannotDeny": "The same for denying it",
+
+	"bcm/api/rest.Approval.CannotGrant": "Why the caller can't grant it; absent if the caller can, and once it is no longer pending",
 
 	"bcm/api/rest.Approval.Changes": "The settings that would change, with their values at the time of the request",
 
@@ -2792,6 +2806,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.KeptBackup.Bytes": "Total size of a full restore in bytes",
 
+	"bcm/api/taskapi.KeptBackup.Later": "Whether it is kept only for now: until it is a day old, or a suspicion or its time after an undeletion ends",
+
 	"bcm/api/taskapi.KeptBackup.Reasons": "Rules and protections that keep the backup; empty if it would be deleted",
 
 	"bcm/api/taskapi.MoveChoice.Effect": "Its effect, in words",
@@ -2843,6 +2859,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.ProtectionList.ByStatus": "Number of these clients by status",
 
 	"bcm/api/taskapi.ProtectionList.Clients": "Number of all clients that the user may see; only the filter origin applies",
+
+	"bcm/api/taskapi.ProtectionList.ProtectedWithFailure": "Number of the protected clients whose last backup has failed",
 
 	"bcm/api/taskapi.RemoteClient.Enabled": "Whether the server may back it up",
 
@@ -2926,6 +2944,8 @@ var descriptions = map[string]string{
 
 	"bcm/api/taskapi.Slots.Items": "The next slots; for a disabled or paused schedule, those that it would have",
 
+	"bcm/api/taskapi.Slots.Jitter": "Each task starts up to this long after a slot; absent if all start at once",
+
 	"bcm/api/taskapi.Task.Client": "Name of the client",
 
 	"bcm/api/taskapi.Task.Covers": "For a PostgreSQL server: the times that the usable backups can restore, the oldest first",
@@ -2939,6 +2959,8 @@ var descriptions = map[string]string{
 	"bcm/api/taskapi.Task.LastRun": "For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have",
 
 	"bcm/api/taskapi.Task.Level": "full, incremental, differential or copy. A full backup reads all files, other levels only changed ones. Only new data is stored, and each backup can be restored on its own",
+
+	"bcm/api/taskapi.Task.NextAt": "Next start by its schedule, with the delay of the jitter; absent if there is none, and for a server's task",
 
 	"bcm/api/taskapi.Task.Nodes": "Names of the backup managers that may run the task; empty leaves the choice to the grid",
 

@@ -1,7 +1,6 @@
 package reportapi
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -20,7 +19,7 @@ type ReportAction struct {
 
 	Detail string `json:"detail"`
 
-	// Of a restore: its status, or unknown
+	// Of a restore: the result of its job, or unknown
 	Result string `json:"result,omitempty"`
 }
 
@@ -57,8 +56,10 @@ func describeAction(v *fsm.View, e *fsm.Event) ReportAction {
 
 	switch a.Kind {
 	case "restore":
-		j, _ := v.Jobs.Get(e.Object.ID)
-		a.Result = cmp.Or(string(fsm.ValueOf(j).Status), "unknown")
+		a.Result = "unknown"
+		if j, ok := v.Jobs.Get(e.Object.ID); ok {
+			a.Result = j.Result()
+		}
 	case "retention":
 		a.Detail = "task " + e.Object.Name + ": " + a.Detail
 	}

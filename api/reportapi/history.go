@@ -62,7 +62,7 @@ type Figures struct {
 	// Drills whose check could not run; they count neither as passed nor as failed
 	ChecksNotRun int64 `json:"checks_not_run,omitempty"`
 
-	// Those of the restores that have succeeded
+	// Those of the restores that have succeeded, and have skipped no file
 	RestoresGood int64 `json:"restores_good,omitempty"`
 
 	RestoresFailed int64 `json:"restores_failed,omitempty"`

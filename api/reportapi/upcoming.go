@@ -9,8 +9,6 @@ import (
 	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
-	"bcm/fsm/calendar"
-	"bcm/fsm/table"
 )
 
 // Upcoming is a task that its schedule starts soon.
@@ -54,7 +52,7 @@ func listUpcoming(c *rest.Call) (out rest.List[Upcoming], _ error) {
 
 	v, now := c.View, c.Now()
 	for s := range v.Schedules.All() {
-		next := startsOf(s, now, now.Add(time.Duration(hours)*time.Hour))
+		next := model.StartsOf(s, now, now.Add(time.Duration(hours)*time.Hour))
 		for t := range v.Tasks.By("schedule", s.ID) {
 			at, runs := next(t)
 			if runs == 0 || !t.Enabled || !selected.has(t.Client, t.ID) {
@@ -81,42 +79,6 @@ func listUpcoming(c *rest.Call) (out rest.List[Upcoming], _ error) {
 	out.Items, out.Total = model.List(out.Items), len(out.Items)
 
 	return out, nil
-}
-
-// startsOf returns a function that says when a schedule first starts a task in a period, and how often.
-func startsOf(s *fsm.Schedule, now, end time.Time) func(*fsm.Task) (first time.Time, runs int) {
-	slots, err := s.Slots()
-	if err != nil || !s.Enabled || s.Paused && s.PausedUntil == 0 {
-		return func(*fsm.Task) (time.Time, int) { return time.Time{}, 0 }
-	}
-
-	// The jitter may still delay a slot that has passed.
-	begin := max(table.At(now.Add(-s.Jitter)), s.PausedUntil-1).Time()
-	shared := slotsBetween(slots, begin, end)
-
-	return func(t *fsm.Task) (time.Time, int) {
-		times := shared
-		if !slots.SameForAllTasks() {
-			last := cmp.Or(table.At(slots.LastForTask(t.LastSlot.Time(), begin)), t.LastSlot)
-			times = slotsBetween(slots, last.Time(), end)
-		}
-
-		for i, slot := range times {
-			start := slot.Add(s.Delay(t.ID, table.At(slot)))
-			if table.At(slot) > t.LastSlot && start.After(now) {
-				return start, len(times) - i
-			}
-		}
-
-		return time.Time{}, 0
-	}
-}
-
-func slotsBetween(slots *calendar.Slots, after, end time.Time) (all []time.Time) {
-	for at := slots.Next(after); !at.IsZero() && !at.After(end); at = slots.Next(at) {
-		all = append(all, at)
-	}
-	return all
 }
 
 func usualSeconds(v *fsm.View, t *fsm.Task) *int64 {

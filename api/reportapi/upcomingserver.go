@@ -61,7 +61,7 @@ func newServerForecast(v *fsm.View, server string, begin, end time.Time) serverF
 			f.zones[m.Name] = m.Zone
 		case err == nil && len(m.Calendar) > 0:
 			f.zones[m.Name] = m.Zone
-			f.starts[m.Name] = slotsBetween(slots, begin, end)
+			f.starts[m.Name] = model.SlotsBetween(slots, begin, end)
 		}
 	}
 

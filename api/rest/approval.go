@@ -56,6 +56,12 @@ type Approval struct {
 	DecidedBy string `json:"decided_by"`
 
 	DecidedAt *time.Time `json:"decided_at"`
+
+	// Why the caller can't grant it; absent if the caller can, and once it is no longer pending
+	CannotGrant string `json:"cannot_grant,omitempty"`
+
+	// The same for denying it
+	CannotDeny string `json:"cannot_deny,omitempty"`
 }
 
 // FieldChange has the old and the new value of a field, as texts for people. An empty text means none.
@@ -96,7 +102,7 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 		return err
 	}
 
-	if same := c.samePendingRequest(ask); same != nil {
+	if same := c.samePendingRequest(ask, cmd); same != nil {
 		return &pendingApproval{c.ShowApproval(same)}
 	}
 
@@ -113,15 +119,16 @@ func (c *Call) askApproval(cmd fsm.Command) error {
 	return &pendingApproval{c.ShowApproval(row)}
 }
 
-// samePendingRequest returns the approval that an earlier run of a step has asked for, or nil.
-func (c *Call) samePendingRequest(ask *machine.CreateApproval) *fsm.Approval {
-	if !c.isStep {
-		return nil
-	}
+// samePendingRequest returns the approval that the user has asked for already, or nil.
+func (c *Call) samePendingRequest(ask *machine.CreateApproval, cmd fsm.Command) *fsm.Approval {
+	deletion, isDeletion := cmd.(*command.DeleteBackup) // its body has the id of a new job each time
 
 	for a := range c.View.Approvals.All() {
-		same := a.By == "user:"+c.User.Name && a.Kind == ask.Kind && bytes.Equal(a.Body, ask.Body)
-		if same && a.StatusAt(table.At(c.Now())) == fsm.ApprovalPending {
+		hasSameEffect := bytes.Equal(a.Body, ask.Body) || isDeletion && a.Object.ID == deletion.ID
+		same := a.By == "user:"+c.User.Name && a.Kind == ask.Kind && hasSameEffect
+		token, _ := c.View.Tokens.Get(a.Token)
+		isGrantable := a.Token == "" || token != nil && !token.Revoked
+		if same && isGrantable && a.StatusAt(table.At(c.Now())) == fsm.ApprovalPending {
 			return a
 		}
 	}
@@ -132,6 +139,23 @@ func (c *Call) samePendingRequest(ask *machine.CreateApproval) *fsm.Approval {
 // ShowApproval returns an approval request as the user may see it.
 func (c *Call) ShowApproval(a *fsm.Approval) Approval {
 	return ShowTo(c, a, ShowApproval, RedactApproval)
+}
+
+// AddObstacles says why the user can't decide on an approval. It tries both decisions on a copy of the state.
+func AddObstacles(c *Call, a *fsm.Approval, shown *Approval) {
+	if shown.Status != string(fsm.ApprovalPending) {
+		return
+	}
+
+	obstacle := func(decision fsm.Command) string {
+		if _, err := c.Rehearsal().Apply(decision); err != nil {
+			return c.Filter().RedactError(err, "").Error()
+		}
+		return ""
+	}
+
+	shown.CannotGrant = obstacle(&machine.GrantApproval{ID: a.ID})
+	shown.CannotDeny = obstacle(&machine.DenyApproval{ID: a.ID})
 }
 
 // ShowApproval converts an approval request to its JSON type.

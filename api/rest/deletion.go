@@ -51,24 +51,14 @@ func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) (_ []D
 		return nil, nil
 	}
 
-	all, now := before.GoodBackups(old.ID), table.At(a.Now())
-	without := fsm.ForeseeRetention(old.Retention, all, zoneOrUTC(before.TaskZone(old)), now)
-	with := fsm.ForeseeRetention(changed.Retention, all, zoneOrUTC(zone), now)
-
-	d := Deletion{Task: changed.Name}
-	for i, k := range fsm.ApplyRetention(changed.Retention, all, zoneOrUTC(zone), now) {
-		switch {
-		case !k.Keep:
-			d.Backups++
-		case !with[i].Keep && (without[i].Keep || k.Backup.SparedUntil(now) != 0):
-			d.Later++
-		default:
-			continue
-		}
-
-		ids = append(ids, k.Backup.ID)
+	atOnce, later := RetentionLosses(before, old, changed.Retention, zone, table.At(a.Now()))
+	d := Deletion{
+		Task:    changed.Name,
+		Backups: len(atOnce),
+		Later:   len(later),
 	}
 
+	ids = append(later, atOnce...)
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -77,6 +67,25 @@ func (a *API) deletions(before *fsm.View, changed *fsm.Task, zone string) (_ []D
 	}
 
 	return []Deletion{d}, ids
+}
+
+// RetentionLosses returns the ids of the backups that a task loses with another retention or zone: at once, and as
+// soon as they are no longer spared, such as for being less than a day old.
+func RetentionLosses(v *fsm.View, t *fsm.Task, r fsm.Retention, zone string, now table.Time) (atOnce, later []string) {
+	all := v.GoodBackups(t.ID)
+	without := fsm.ForeseeRetention(t.Retention, all, zoneOrUTC(v.TaskZone(t)), now)
+	with := fsm.ForeseeRetention(r, all, zoneOrUTC(zone), now)
+
+	for i, k := range fsm.ApplyRetention(r, all, zoneOrUTC(zone), now) {
+		switch {
+		case !k.Keep:
+			atOnce = append(atOnce, k.Backup.ID)
+		case !with[i].Keep && (without[i].Keep || k.Backup.SparedUntil(now) != 0):
+			later = append(later, k.Backup.ID)
+		}
+	}
+
+	return atOnce, later
 }
 
 func zoneOrUTC(name string) *time.Location {

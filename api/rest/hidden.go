@@ -168,7 +168,7 @@ func VisibleOnly[T any](c *Call) []listing.Condition[T] {
 	}
 
 	passes := c.Filter().Sees
-	if c.Query.Get("q") != "" {
+	if listing.SearchText(c.Query) != "" {
 		passes = c.Filter().SeesInSearch
 	}
 
@@ -178,7 +178,7 @@ func VisibleOnly[T any](c *Call) []listing.Condition[T] {
 // visibleMatches returns a filter that keeps a search from matching a hidden command or its output, which would reveal
 // it letter by letter.
 func (n Noun[T, D]) visibleMatches(c *Call) []listing.Condition[T] {
-	q := strings.ToLower(c.Query.Get("q"))
+	q := listing.SearchText(c.Query)
 	if q == "" || n.HideCommands == nil || c.Filter().SeesCommands() {
 		return nil
 	}

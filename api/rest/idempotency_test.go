@@ -45,6 +45,7 @@ func TestSecondPasswordChangeIsNoRetry(t *testing.T) {
 	}
 
 	change(204, "mine", resttest.AdminPassword, firstPassword)
+	change(204, "mine", resttest.AdminPassword, firstPassword) // after a lost response
 	if got := change(422, "mine", firstPassword, secondPassword); got["code"] != string(fsm.Mismatch) {
 		t.Errorf("got %v, want the code %s", got, fsm.Mismatch)
 	}

@@ -50,6 +50,8 @@ type Noun[T, D any] struct {
 	Show func(a *API, v *fsm.View, row *T) D
 	// Redact removes from a shown row what is hidden from the user; may be nil.
 	Redact func(c *Call, row *T, shown *D)
+	// ForCaller adds to a shown row what depends on who asks; may be nil.
+	ForCaller func(c *Call, row *T, shown *D)
 	// HideCommands removes from a copy of a row the commands and their output that the user may not see, and reports
 	// whether it had any. A search matches only the rest. It may be nil.
 	HideCommands func(f *hiding.Filter, row *T) bool
@@ -122,7 +124,7 @@ func (n Noun[T, D]) page(c *Call, rows *listing.Listing[T]) (List[D], error) {
 	}
 
 	for _, row := range found {
-		page.Items = append(page.Items, ShowTo(c, row, n.Show, n.Redact))
+		page.Items = append(page.Items, n.showTo(c, row))
 	}
 
 	return page, nil
@@ -136,6 +138,15 @@ func ShowTo[T, D any](c *Call, row *T, show func(*API, *fsm.View, *T) D, redact 
 		redact(c, row, &d)
 	}
 	return d
+}
+
+func (n Noun[T, D]) showTo(c *Call, row *T) D {
+	shown := ShowTo(c, row, n.Show, n.Redact)
+	if n.ForCaller != nil {
+		n.ForCaller(c, row, &shown)
+	}
+
+	return shown
 }
 
 // Topic is one kind of object whose changes can be streamed.
@@ -174,7 +185,7 @@ func (n Noun[T, D]) Topics() []Topic {
 			var all []Change
 			for row := range changed(c.View, index) {
 				if c.Sees(row) {
-					all = append(all, Change{n.Meta(row).Index, n.Name, ShowTo(c, row, n.Show, n.Redact)})
+					all = append(all, Change{n.Meta(row).Index, n.Name, n.showTo(c, row)})
 				}
 			}
 

@@ -20,6 +20,9 @@ type ProtectionList struct {
 
 	// Number of these clients by status
 	ByStatus map[string]int `json:"by_status"`
+
+	// Number of the protected clients whose last backup has failed
+	ProtectedWithFailure int `json:"protected_with_failure,omitempty"`
 }
 
 // ListProtection binds the list that says how well each client is protected, worst first.
@@ -72,6 +75,12 @@ func ListProtection(a *rest.API, r rest.Route) {
 
 		for status, n := range counts {
 			out.ByStatus[string(status)] = n
+		}
+
+		for _, p := range all {
+			if p.Status == health.Protected && p.LastFailure(in.Last) != nil {
+				out.ProtectedWithFailure++
+			}
 		}
 
 		for _, row := range rows {

@@ -49,6 +49,9 @@ type KeptBackup struct {
 
 	Keep bool `json:"keep"`
 
+	// Whether it is kept only for now: until it is a day old, or a suspicion or its time after an undeletion ends
+	Later bool `json:"later,omitempty"`
+
 	// Rules and protections that keep the backup; empty if it would be deleted
 	Reasons []string `json:"reasons"`
 }
@@ -83,7 +86,14 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 		Items:     []KeptBackup{},
 	}
 
-	for _, k := range fsm.ApplyRetention(r, c.View.GoodBackups(t.ID), zone, table.At(c.Now())) {
+	now := table.At(c.Now())
+	_, later := rest.RetentionLosses(c.View, t, r, name, now)
+	isLater := map[string]bool{}
+	for _, id := range later {
+		isLater[id] = true
+	}
+
+	for _, k := range fsm.ApplyRetention(r, c.View.GoodBackups(t.ID), zone, now) {
 		if !c.Sees(k.Backup) {
 			continue
 		}
@@ -93,6 +103,7 @@ func previewRetention(c *rest.Call, in *RetentionInput) (RetentionPreview, error
 			StartedAt: k.Backup.StartedAt.Time(),
 			Bytes:     k.Backup.Stats.Bytes,
 			Keep:      k.Keep,
+			Later:     isLater[k.Backup.ID],
 			Reasons:   model.List(k.Reasons),
 		})
 

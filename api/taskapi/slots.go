@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"bcm/api/model"
 	"bcm/api/rest"
 	"bcm/fsm"
 	"bcm/fsm/calendar"
@@ -15,6 +16,9 @@ import (
 // same time.
 type Slots struct {
 	Zone string `json:"zone"`
+
+	// Each task starts up to this long after a slot; absent if all start at once
+	Jitter string `json:"jitter,omitempty"`
 
 	// The next slots; for a disabled or paused schedule, those that it would have
 	Items []Slot `json:"items"`
@@ -97,7 +101,7 @@ func listSlots(c *rest.Call, s *fsm.Schedule) (Slots, error) {
 			s.Ref())
 	}
 
-	out := Slots{Zone: s.Zone, Items: []Slot{}}
+	out := Slots{Zone: s.Zone, Jitter: model.FormatDuration(s.Jitter), Items: []Slot{}}
 	others := otherSchedules(c, s)
 	for at := slots.Next(c.Now()); !at.IsZero() && len(out.Items) < count; at = slots.Next(at) {
 		slot := Slot{

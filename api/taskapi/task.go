@@ -51,6 +51,9 @@ type Task struct {
 	model.TaskOptions
 	rest.Origin
 
+	// Next start by its schedule, with the delay of the jitter; absent if there is none, and for a server's task
+	NextAt *time.Time `json:"next_at,omitempty"`
+
 	// For a task of a SEP sesam server: its newest ended run, which the list of backups may no longer have
 	LastRun *LastRun `json:"last_run,omitempty"`
 
@@ -117,7 +120,7 @@ func taskTable(v *fsm.View) table.Table[fsm.Task] { return v.Tasks }
 func taskMeta(t *fsm.Task) *table.Meta            { return &t.Meta }
 func taskID(t *fsm.Task) string                   { return t.ID }
 
-func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
+func showTask(a *rest.API, v *fsm.View, t *fsm.Task) Task {
 	task := Task{
 		Meta:        rest.MetaOf(&t.Meta),
 		Name:        t.Name,
@@ -128,6 +131,7 @@ func showTask(_ *rest.API, v *fsm.View, t *fsm.Task) Task {
 		Enabled:     t.Enabled,
 		Nodes:       model.TaskNodeNames(v, t),
 		Home:        model.ShowTaskHome(v, t),
+		NextAt:      model.NextStart(v, t, a.Now()),
 		TaskOptions: model.ShowTaskOptions(v, &t.TaskOptions),
 		Origin:      rest.OriginOf(v, t.ID),
 	}

@@ -141,7 +141,7 @@ func recordRestoreResult(tx *fsm.Tx, old, j *fsm.Job) {
 	count := func(d *fsm.DayFigures) {
 		if j.Status == fsm.Failed {
 			d.RestoresFailed++
-		} else if hasSucceeded(j) {
+		} else if hasSucceeded(j) && (j.Result() == string(j.Status) || tx.AwaitsFormat(17)) {
 			d.RestoresGood++
 		}
 	}

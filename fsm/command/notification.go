@@ -216,5 +216,65 @@ func (c *SilenceAlert) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.KnownAlerts, &a)
+	if tx.AwaitsFormat(17) {
+		return a.ID, nil
+	}
+
+	tx.Object.Name, tx.Detail = alertName(tx, a.ID), c.describe()
+	if !c.End {
+		unqueueAlert(tx, a.ID)
+	}
+
 	return a.ID, nil
+}
+
+func (c *SilenceAlert) describe() string {
+	text := "silenced until the problem is solved"
+	switch {
+	case c.End:
+		return "the silence has ended"
+	case c.Until != 0:
+		text = "silenced until " + c.Until.String()
+	}
+
+	if c.Reason != "" {
+		text += ": " + c.Reason
+	}
+
+	return fsm.Truncate(text, fsm.MaxEventDetail)
+}
+
+// alertName returns the type of an alert with the name of its object, such as "node_offline: storage-1".
+func alertName(tx *fsm.Tx, alert string) string {
+	kind, noun, id := fsm.SplitAlertID(alert)
+	if t := tx.TableNamed(noun); t != nil {
+		o, ok := fsm.ObjectIn(t, id)
+		if ok && o.Name != "" {
+			return kind + ": " + o.Name
+		}
+	}
+
+	return kind
+}
+
+// unqueueAlert takes an alert out of the messages that wait for their receivers. These hear of it after the silence.
+func unqueueAlert(tx *fsm.Tx, id string) {
+	isSilenced := func(a fsm.NotifiedAlert) bool { return a.ID == id }
+
+	for _, old := range slices.Collect(tx.Notifications.By("status", string(fsm.NotificationQueued))) {
+		if old.Type != fsm.AlertNotification || !slices.ContainsFunc(old.Alerts, isSilenced) {
+			continue
+		}
+
+		n := *old
+		if n.Alerts = slices.DeleteFunc(slices.Clone(n.Alerts), isSilenced); len(tx.UnresolvedAlerts(&n)) == 0 {
+			n.Alerts = old.Alerts
+			n.Status, n.EndedAt = fsm.NotificationWithdrawn, tx.At
+		}
+		fsm.Put(tx, tx.Notifications, &n)
+
+		if a := knownAlert(tx, id); !slices.Contains(a.DeliveredTo, n.Receiver) {
+			forgetReceiver(tx, &a, n.Receiver)
+		}
+	}
 }

@@ -31,6 +31,10 @@ func (c *ConfirmRead) Apply(tx *fsm.Tx) (string, error) {
 
 	s := *old
 	s.ReadAt = tx.At
+	if !tx.AwaitsFormat(17) {
+		s.AnsweredAt = tx.At
+	}
+
 	endAwaitedReads(tx, &s, c.WantedRead)
 	fsm.Put(tx, tx.Servers, &s)
 	expireDefinitions(tx, s.ID)

@@ -136,8 +136,8 @@ func keepProgram(r *restoration, merged, _, now *fsm.Node) {
 var serverRule = byField[fsm.SesamServer]{
 	fields: fields{
 		present: `Address Account Password LoginIndex Fingerprint TrustedCA Via Monitor Mode Policy Disabled SNI
-			DataPort KeyPair DataKeyPair Ports Error ReadAt Sync FailedRoutes MissingCapabilities SecretVersions
-			ResultsAt FirstResultsAt Accepted MaxAges Retired Routed Moved WantedRead`,
+			DataPort KeyPair DataKeyPair Ports Error ReadAt AnsweredAt Sync FailedRoutes MissingCapabilities
+			SecretVersions ResultsAt FirstResultsAt Accepted MaxAges Retired Routed Moved WantedRead`,
 		stricter: map[string]any{"PassThrough": both, "Entrances": inBoth[fsm.Entrance], "Accounts": commonAccounts},
 	},
 	removed: closeServer,

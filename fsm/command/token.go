@@ -121,8 +121,26 @@ func (c *CreateToken) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	fsm.Put(tx, tx.Tokens, t)
+	nameTokenInAudit(tx, t)
 	dropExpiredTokens(tx)
 	return t.ID, nil
+}
+
+// nameTokenInAudit gives the audit row a name that a reader knows, such as "API token of ada: deploy".
+func nameTokenInAudit(tx *fsm.Tx, t *fsm.Token) {
+	if tx.AwaitsFormat(17) {
+		return
+	}
+
+	name := "Join token"
+	if u, ok := tx.Users.Get(t.User); ok {
+		name = "API token of " + u.Name
+	}
+	if t.Name != "" {
+		name += ": " + t.Name
+	}
+
+	tx.Object.Name = name
 }
 
 // checkTokenRight returns an error unless the author may create or revoke a token of a user; "" stands for
@@ -255,6 +273,7 @@ func (c *RevokeToken) Apply(tx *fsm.Tx) (string, error) {
 	}
 
 	withdrawToken(tx, *t)
+	nameTokenInAudit(tx, t)
 	return t.ID, nil
 }
 

@@ -3,9 +3,11 @@ package placement
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"bcm/fsm"
 	"bcm/fsm/sesamsync"
+	"bcm/fsm/table"
 )
 
 // Impact is what depends on one node: what stops or is lost when the node fails.
@@ -104,4 +106,39 @@ func runnableWithout(v *fsm.View, t *fsm.Task, c *fsm.Client, without *fsm.Node)
 	}
 
 	return !runsThere
+}
+
+// WhileDraining returns a copy of the view in which some nodes are draining.
+func WhileDraining(v *fsm.View, nodes ...*fsm.Node) *fsm.View {
+	tx := v.Fork().Begin(v.Index+1, 0, v.At, "")
+	for _, n := range nodes {
+		draining := *n
+		draining.Mode = fsm.Draining
+		fsm.Put(tx, tx.Nodes, &draining)
+	}
+
+	return &fsm.View{Index: v.Index, At: v.At, Tables: tx.Tables}
+}
+
+// LosingCopy returns the ids of the clients whose copy on a storage no other storage could take over now. They have
+// a copy fewer without it, and its drain doesn't end.
+func LosingCopy(v *fsm.View, n *fsm.Node, now time.Time) []string {
+	after := WhileDraining(v, n)
+	chooser := New(after, now)
+
+	var clients []string
+	for r := range v.Repositories.All() {
+		if !r.HasData || !slices.Contains(r.Storages, n.ID) {
+			continue
+		}
+		if chooser.replicas(r, requirementsOf(after, r.ID)).missing == 0 {
+			continue
+		}
+
+		for c := range v.Clients.By("repository", v.WholeRepository(r.ID)) {
+			clients = append(clients, c.ID)
+		}
+	}
+
+	return table.SortedSet(clients)
 }

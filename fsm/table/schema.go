@@ -19,6 +19,7 @@ type RowSchema[R any] struct {
 	Label       func(R) *string       // the name under which people know a row; nil when rows have none
 	Indexes     []RowIndex[R]         // besides ChangedIndex and, with a label, NameIndex
 	Texts       func(R, func(string)) // texts that a search covers, besides id and label
+	IDs         func(R, func(string)) // further ids that a search covers, like the row's own
 	SearchIndex bool                  // keeps the texts in one block of memory; for tables with very many rows
 	Intern      func(R, *Interner)    // shares strings that many rows have in common
 	Since       int                   // version of the stored formats that introduced the table; zero is the first

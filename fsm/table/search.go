@@ -7,7 +7,7 @@ import (
 )
 
 func (t *store[R]) Matches(row R, q string) bool {
-	if containsFold(t.schema.Meta(row).ID, q) || t.schema.Label != nil && containsFold(*t.schema.Label(row), q) {
+	if matchesID(t.schema.Meta(row).ID, q) || t.schema.Label != nil && containsFold(*t.schema.Label(row), q) {
 		return true
 	}
 
@@ -15,8 +15,19 @@ func (t *store[R]) Matches(row R, q string) bool {
 	if t.schema.Texts != nil {
 		t.schema.Texts(row, func(s string) { found = found || containsFold(s, q) })
 	}
+	if t.schema.IDs != nil {
+		t.schema.IDs(row, func(id string) { found = found || matchesID(id, q) })
+	}
 
 	return found
+}
+
+// minIDPart is the shortest text that is searched within ids. A shorter one, such as "db", is part of many by chance,
+// and an action on the results would hit their rows too.
+const minIDPart = 8
+
+func matchesID(id, q string) bool {
+	return q == "" || strings.EqualFold(id, q) || len(q) >= minIDPart && containsFold(id, q)
 }
 
 func (t *store[R]) Search(q string) iter.Seq[R] {
@@ -152,6 +163,9 @@ func (s *RowSchema[R]) entries() func(row R) []byte {
 		}
 		if s.Texts != nil {
 			s.Texts(row, text)
+		}
+		if s.IDs != nil {
+			s.IDs(row, text)
 		}
 
 		buf = append(buf, entryMark)

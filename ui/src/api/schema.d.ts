@@ -4158,6 +4158,10 @@ export interface components {
             backups?: components["schemas"]["AffectedBackup"][];
             /** @description Requester of the change, such as user:ada */
             by: string;
+            /** @description The same for denying it */
+            cannot_deny?: string;
+            /** @description Why the caller can't grant it; absent if the caller can, and once it is no longer pending */
+            cannot_grant?: string;
             /** @description The settings that would change, with their values at the time of the request */
             changes?: components["schemas"]["FieldChange"][];
             /** Format: date-time */
@@ -4404,7 +4408,7 @@ export interface components {
             taken_at?: string;
             /** @description Name of the task; empty for a backup without a task */
             task: string;
-            /** @description Ids of the task and the client; only for a backup of a SEP sesam server that still has its task */
+            /** @description Ids of the task and the client; absent for a backup of a SEP sesam server that no longer has its task */
             task_id?: string;
             /**
              * Format: date-time
@@ -5935,7 +5939,7 @@ export interface components {
         Event: {
             /** @description Name of the action, such as user.create */
             action: string;
-            /** @description Same as by, but with a node's name instead of its id */
+            /** @description Same as by, but with a node's name instead of its id, and with the user of a login */
             actor: string;
             /** @description Network address from which the request came */
             address?: string;
@@ -6123,7 +6127,7 @@ export interface components {
             restores_failed?: number;
             /**
              * Format: int64
-             * @description Those of the restores that have succeeded
+             * @description Those of the restores that have succeeded, and have skipped no file
              */
             restores_good?: number;
             /**
@@ -6669,7 +6673,7 @@ export interface components {
             restores_failed?: number;
             /**
              * Format: int64
-             * @description Those of the restores that have succeeded
+             * @description Those of the restores that have succeeded, and have skipped no file
              */
             restores_good?: number;
             /** @description The worst result of its backups: failed, suspicious, missed, incomplete, good or none */
@@ -6726,6 +6730,8 @@ export interface components {
             drill_tasks?: string[];
             /** @description Ids of the restores and other jobs running on the node */
             jobs: string[];
+            /** @description Names of clients whose copy on the node no other storage could take over now. A drain waits for one */
+            losing_copy?: string[];
             /** @description Whether the other managers would have no majority without it at the moment */
             needed_for_majority?: boolean;
             /** @description Name of the node */
@@ -6857,6 +6863,8 @@ export interface components {
             report?: components["schemas"]["DrillReport"];
             /** @description Name of the repository */
             repository: string;
+            /** @description The status; but partial for a restore that has left files with another content as they were, and skipped if it has restored no others */
+            result?: string;
             /**
              * Format: date-time
              * @description Time of the next attempt after a failure
@@ -7032,6 +7040,8 @@ export interface components {
              */
             bytes: number;
             keep: boolean;
+            /** @description Whether it is kept only for now: until it is a day old, or a suspicion or its time after an undeletion ends */
+            later?: boolean;
             /** @description Rules and protections that keep the backup; empty if it would be deleted */
             reasons: string[];
             /** Format: date-time */
@@ -8278,6 +8288,11 @@ export interface components {
             next?: string;
             /**
              * Format: int64
+             * @description Number of the protected clients whose last backup has failed
+             */
+            protected_with_failure?: number;
+            /**
+             * Format: int64
              * @description Number of items on all pages
              */
             total: number;
@@ -8690,7 +8705,7 @@ export interface components {
             detail: string;
             /** @description restore, download, deletion, or retention for a change of one */
             kind: string;
-            /** @description Of a restore: its status, or unknown */
+            /** @description Of a restore: the result of its job, or unknown */
             result?: string;
             user: string;
         };
@@ -8801,7 +8816,7 @@ export interface components {
             restores_failed?: number;
             /**
              * Format: int64
-             * @description Those of the restores that have succeeded
+             * @description Those of the restores that have succeeded, and have skipped no file
              */
             restores_good?: number;
             retention: string;
@@ -8840,6 +8855,11 @@ export interface components {
             clients: string[];
             /** @description Copy on each storage, in the order of storages */
             copies: components["schemas"]["Copy"][];
+            /**
+             * Format: int64
+             * @description Number of copies that its clients want
+             */
+            copies_wanted?: number;
             /** Format: date-time */
             created_at: string;
             /** @description Whether a backup was ever started in the repository */
@@ -8877,6 +8897,8 @@ export interface components {
             space?: components["schemas"]["DatastoreSpace"];
             /** @description Whether the server is unreachable, so that this is its last known state */
             stale?: boolean;
+            /** @description The worst that is known: damaged, lost (some of its backups), offline, gone (a storage has left the grid), few_copies (than its clients want), behind, ahead, copying, partly_offline, whole or unused. Absent for a datastore of a SEP sesam server */
+            state?: string;
             /** @description Names of the storages of the first volume; the first is the primary, to which backups are written */
             storages: string[];
             /** Format: date-time */
@@ -9507,6 +9529,8 @@ export interface components {
         Session: {
             /** Format: date-time */
             created_at: string;
+            /** @description Whether this request was made with it */
+            current?: boolean;
             /** Format: date-time */
             expires_at: string;
             /** @description Network address of the login; empty for a session from an older version */
@@ -9615,6 +9639,8 @@ export interface components {
         Slots: {
             /** @description The next slots; for a disabled or paused schedule, those that it would have */
             items: components["schemas"]["Slot"][];
+            /** @description Each task starts up to this long after a slot; absent if all start at once */
+            jitter?: string;
             /** Format: int64 */
             total: number;
             zone: string;
@@ -10129,6 +10155,11 @@ export interface components {
             /** @description Maximum duration of an attempt, which then fails; empty means no limit */
             max_runtime: string;
             name: string;
+            /**
+             * Format: date-time
+             * @description Next start by its schedule, with the delay of the jitter; absent if there is none, and for a server's task
+             */
+            next_at?: string;
             /** @description Names of the backup managers that may run the task; empty leaves the choice to the grid */
             nodes: string[];
             /** @description cluster, or the name of the SEP sesam server that has the object */
@@ -10942,7 +10973,7 @@ export interface operations {
     listACLs: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: object, created_at, updated_at. Default: object */
                 sort?: string;
@@ -11277,7 +11308,7 @@ export interface operations {
     listAPITokens: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, expires_at, created_at, updated_at, user. Default: -created_at */
                 sort?: string;
@@ -11408,7 +11439,7 @@ export interface operations {
     listApprovals: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, by, action, status, expires_at. Default: -created_at */
                 sort?: string;
@@ -11579,7 +11610,7 @@ export interface operations {
     listAssignments: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: client, created_at, updated_at. Default: client */
                 sort?: string;
@@ -11727,7 +11758,7 @@ export interface operations {
     listBackups: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, started_at, finished_at, status, task, client, node, bytes, new_bytes, files. Default: -created_at */
                 sort?: string;
@@ -13079,7 +13110,7 @@ export interface operations {
                 month?: string;
                 /** @description Id or name of the bucket, or the name of its storage */
                 bucket?: string[];
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: repository, cost, stored, downloaded, requests. Default: -cost,-stored,repository */
                 sort?: string;
@@ -13125,7 +13156,7 @@ export interface operations {
     listBuckets: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, used, created_at, updated_at. Default: name */
                 sort?: string;
@@ -13427,7 +13458,7 @@ export interface operations {
     listCertificates: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: not_after, node, kind, created_at, updated_at. Default: not_after */
                 sort?: string;
@@ -13684,7 +13715,7 @@ export interface operations {
     listClients: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, address, created_at, updated_at. Default: name */
                 sort?: string;
@@ -14858,7 +14889,7 @@ export interface operations {
     listCredentials: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, type, rank, created_at, updated_at. Default: rank,name */
                 sort?: string;
@@ -15074,7 +15105,7 @@ export interface operations {
     listDrills: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node. Default: -created_at */
                 sort?: string;
@@ -15209,7 +15240,7 @@ export interface operations {
     listEvents: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, by, action. Default: -created_at */
                 sort?: string;
@@ -15219,7 +15250,7 @@ export interface operations {
                 next?: string;
                 /** @description Only the events of routine runs of frequent tasks, or only the others: true, false */
                 routine?: string[];
-                /** @description Author of the change, such as user:ada */
+                /** @description Author of the change, such as user:ada; a user's logins are included */
                 by?: string[];
                 /** @description Action, such as user.create */
                 action?: string[];
@@ -15426,7 +15457,7 @@ export interface operations {
     listGroups: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, rank, enabled, members, created_at, updated_at. Default: -rank,name */
                 sort?: string;
@@ -15725,7 +15756,7 @@ export interface operations {
     listJobs: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node, kind, repository. Default: -created_at */
                 sort?: string;
@@ -16027,7 +16058,7 @@ export interface operations {
     listJoinTokens: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, expires_at, created_at, updated_at. Default: -created_at */
                 sort?: string;
@@ -16821,7 +16852,7 @@ export interface operations {
     listMoves: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: client, updated_at. Default: client */
                 sort?: string;
@@ -16921,7 +16952,7 @@ export interface operations {
     listNodes: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, status, mode, site, address, version, used, last_seen, certificate_not_after, created_at, updated_at. Default: name */
                 sort?: string;
@@ -17323,7 +17354,7 @@ export interface operations {
     listNodeEvents: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, by, action. Default: -created_at */
                 sort?: string;
@@ -17333,7 +17364,7 @@ export interface operations {
                 next?: string;
                 /** @description Only the events of routine runs of frequent tasks, or only the others: true, false */
                 routine?: string[];
-                /** @description Author of the change, such as user:ada */
+                /** @description Author of the change, such as user:ada; a user's logins are included */
                 by?: string[];
                 /** @description Action, such as user.create */
                 action?: string[];
@@ -17427,6 +17458,8 @@ export interface operations {
     getNodeImpact: {
         parameters: {
             query?: {
+                /** @description Nodes that will be drained at the same time */
+                draining?: string[];
                 /** @description Return the latest state of the cluster, not only this manager's state */
                 consistent?: boolean;
                 /** @description With wait: respond when the state is newer than this index */
@@ -17466,7 +17499,7 @@ export interface operations {
     listNodeObjects: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, kind, status, parent, at, updated_at. Default: name */
                 sort?: string;
@@ -17735,7 +17768,7 @@ export interface operations {
     listNotifications: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at. Default: -created_at */
                 sort?: string;
@@ -17812,7 +17845,7 @@ export interface operations {
     listProtection: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: status, client, origin, used, backed_up_at, newest_backup_at. Default: status,backed_up_at */
                 sort?: string;
@@ -17862,7 +17895,7 @@ export interface operations {
     listProviders: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name */
                 sort?: string;
@@ -18166,7 +18199,7 @@ export interface operations {
     listReceivers: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at, updated_at. Default: name */
                 sort?: string;
@@ -18585,7 +18618,7 @@ export interface operations {
     listRepositories: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, quota, used, size, created_at, updated_at. Default: name */
                 sort?: string;
@@ -19225,7 +19258,7 @@ export interface operations {
     listRestores: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node. Default: -created_at */
                 sort?: string;
@@ -19406,7 +19439,7 @@ export interface operations {
     listSchedules: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, cron, zone, enabled, created_at, updated_at. Default: name */
                 sort?: string;
@@ -19728,7 +19761,7 @@ export interface operations {
     listServers: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, status, mode, site, address, version, used, last_seen, certificate_not_after, created_at, updated_at. Default: name */
                 sort?: string;
@@ -19823,7 +19856,7 @@ export interface operations {
     listSessions: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: user, seen_at, created_at. Default: -created_at */
                 sort?: string;
@@ -20143,7 +20176,7 @@ export interface operations {
     listSync: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: node, status, updated_at. Default: node */
                 sort?: string;
@@ -20352,7 +20385,7 @@ export interface operations {
     listTasks: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, client, schedule, level, priority, enabled, created_at, updated_at. Default: name */
                 sort?: string;
@@ -20701,7 +20734,7 @@ export interface operations {
     listUnknownRepositories: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, created_at. Default: name */
                 sort?: string;
@@ -20787,7 +20820,7 @@ export interface operations {
     listUsers: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: name, full_name, email, enabled, origin, created_at, updated_at. Default: name */
                 sort?: string;
@@ -21053,7 +21086,7 @@ export interface operations {
     listVerifications: {
         parameters: {
             query?: {
-                /** @description Returns only objects whose id, name or other texts contain this, regardless of case */
+                /** @description Returns only objects whose name or other texts contain this, regardless of case; an id matches whole, or by at least 8 characters */
                 q?: string;
                 /** @description Fields to sort by, separated by commas; - before a field sorts it in descending order: created_at, updated_at, finished_at, status, node. Default: -created_at */
                 sort?: string;

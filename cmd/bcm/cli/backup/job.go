@@ -73,8 +73,11 @@ func jobState(j client.Job) string {
 	if p != nil && p.TotalBytes > 0 {
 		return fmt.Sprintf("%s %d%%", j.Status, command.Percent(p))
 	}
-	return j.Status
+	return jobResult(j)
 }
+
+// jobResult returns the status, or that a restore has skipped files.
+func jobResult(j client.Job) string { return cmp.Or(format.Value(j.Result), j.Status) }
 
 func jobFields(a *command.App, j client.Job) []format.Field {
 	progressText, figures := "", ""
@@ -88,7 +91,7 @@ func jobFields(a *command.App, j client.Job) []format.Field {
 	return []format.Field{
 		{"ID", j.Id},
 		{"Kind", j.Kind},
-		{"Status", j.Status},
+		{"Status", jobResult(j)},
 		{"Repository", j.Repository},
 		{"Backup", j.Backup},
 		{"Client", j.Client},

@@ -85,7 +85,15 @@ func copiesLine(r client.Repository) string {
 		}
 	}
 
-	return strings.Join(all, " + ")
+	line := strings.Join(all, " + ")
+	switch format.Value(r.State) {
+	case "few_copies":
+		line += fmt.Sprintf("; %d copies are wanted", format.Value(r.CopiesWanted))
+	case "lost":
+		line += "; backups are lost"
+	}
+
+	return line
 }
 
 func copyStates(copies []client.Copy) string {

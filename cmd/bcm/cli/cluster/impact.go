@@ -44,6 +44,7 @@ func impactFields(a *command.App, i client.Impact) []format.Field {
 		{"No other backup manager for", listOrDash(i.WithoutRunner)},
 		{"Backups would wait for", listOrDash(i.Waiting)},
 		{"Drills would wait for", strings.Join(format.Value(i.DrillTasks), ", ")},
+		{"No other storage for", strings.Join(format.Value(i.LosingCopy), ", ")},
 		{"Only complete copy of", listOrDash(repositoriesAtRisk(i))},
 		{"Data stays in bucket", format.Value(i.Bucket)},
 		{"Only way to servers", listOrDash(i.Servers)},
@@ -111,6 +112,10 @@ func warnOfWaitingWork(cmd *cobra.Command, g *command.Grid, ref string) {
 
 	warn("Backups of these clients", "--node", i.WithoutRunner)
 	warn("The drills of these tasks", "--drill-node", format.Value(i.DrillTasks))
+	if clients := format.Value(i.LosingCopy); len(clients) > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "The drain ends only when another storage can take the copies of: %s\n",
+			format.Line(strings.Join(clients, ", ")))
+	}
 	if len(i.Servers) > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "New transfers to these servers are refused until the node is active: %s\n",
 			format.Line(strings.Join(i.Servers, ", ")))
