@@ -1,3 +1,4 @@
+import { ignoreSecondClick } from './components/change/secondClick'
 import '@fontsource-variable/inter/wght.css'
 import './app/mantine.css'
 import './app/tokens.css'
@@ -5,13 +6,13 @@ import './app/base.css'
 import './app/tables.css'
 import './app/nonce'
 import { localStorageColorSchemeManager, MantineProvider } from '@mantine/core'
-import { Notifications } from '@mantine/notifications'
 import { QueryClientProvider } from '@tanstack/react-query'
 import { RouterProvider } from '@tanstack/react-router'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { connection } from './api/client'
 import { bindLive, keys, newQueryClient } from './api/queries'
+import { Messages } from './app/Messages'
 import { styleNonce } from './app/nonce'
 import { newRouter } from './app/router'
 import { resolver, theme } from './app/theme'
@@ -29,6 +30,7 @@ connection.onSessionEnd = () => {
   void router.navigate({ to: '/login', search: { next: router.state.location.href }, replace: true })
 }
 
+connection.onRefusal = () => void queries.invalidateQueries({ queryKey: keys.me })
 connection.onNotice = (text) => notifyWarning('Please note', [text])
 
 // After an upgrade, an open tab may request files that no longer exist.
@@ -39,6 +41,8 @@ window.addEventListener('vite:preloadError', (event) => {
   event.preventDefault()
   window.location.reload()
 })
+
+window.addEventListener('click', ignoreSecondClick, { capture: true })
 
 const scheme = localStorageColorSchemeManager({ key: 'bcm-color-scheme' })
 
@@ -52,7 +56,7 @@ createRoot(document.getElementById('root')!).render(
       getStyleNonce={styleNonce}
     >
       <QueryClientProvider client={queries}>
-        <Notifications position="bottom-right" />
+        <Messages />
         <RouterProvider router={router} />
       </QueryClientProvider>
     </MantineProvider>

@@ -53,8 +53,7 @@ function grid(over: Partial<List<Row>> = {}, props: Partial<Parameters<typeof Da
       nameOf={(row) => row.name}
       sort="name"
       onSort={told.sort}
-      selected={new Set()}
-      onSelect={told.select}
+      selection={{ ids: new Set(), select: told.select }}
       onOpen={told.open}
       filtered={false}
       onClear={told.clear}
@@ -144,14 +143,14 @@ describe('DataGrid', () => {
   })
 
   it('keeps the selection when rows change', () => {
-    const selected = new Set(['id2'])
-    const { again } = show(grid({}, { selected }))
+    const selection = { ids: new Set(['id2']), select: told.select }
+    const { again } = show(grid({}, { selection }))
     const chosen = () =>
       within(table())
         .getAllByRole('row', { selected: true })
         .map((row) => row.dataset.id)
     expect(chosen()).toEqual(['id2'])
-    again(grid({ rows: [{ id: 'new', name: 'first' }, ...rows(29)] }, { selected }))
+    again(grid({ rows: [{ id: 'new', name: 'first' }, ...rows(29)] }, { selection }))
     expect(chosen()).toEqual(['id2'])
   })
 

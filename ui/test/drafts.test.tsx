@@ -33,31 +33,35 @@ const open = async (begin = first) => {
   await screen.findByLabelText('name')
 }
 const type = (label: string, value: string) => fireEvent.change(screen.getByLabelText(label), { target: { value } })
+const resume = () => fireEvent.click(screen.getByRole('button', { name: 'Take them back' }))
 const stored = () => Object.values(sessionStorage).join()
 
 describe('typed text', () => {
   beforeEach(() => sessionStorage.clear())
 
-  it('is restored after a reload, without secrets', async () => {
+  it('comes back on request after a reload, without secrets', async () => {
     await open()
     type('note', 'half a sentence')
     type('password', 'hush-hush')
     expect(stored()).toBe('{"before":{"note":""},"values":{"note":"half a sentence"}}')
     await open()
+    await open()
+    expect(screen.getByLabelText('note')).toHaveValue('')
+    resume()
     expect(screen.getByLabelText('note')).toHaveValue('half a sentence')
     expect(screen.getByLabelText('password')).toHaveValue('')
-    expect(screen.getByRole('status')).toHaveTextContent('Unsaved entries restored.')
   })
 
   it('does not revert what others changed in the meantime', async () => {
     await open()
     type('note', 'mine')
     await open({ ...first, name: 'renamed' })
+    resume()
     expect(screen.getByLabelText('name')).toHaveValue('renamed')
     expect(screen.getByLabelText('note')).toHaveValue('mine')
   })
 
-  it('is discarded by Cancel, Start over and a logout', async () => {
+  it('is discarded by Cancel, new entries and a logout', async () => {
     await open()
     type('note', 'x')
     fireEvent.click(screen.getByRole('button', { name: 'Cancel' }))
@@ -65,10 +69,8 @@ describe('typed text', () => {
     await open()
     type('note', 'y')
     await open()
-    fireEvent.click(screen.getByRole('button', { name: 'Start over' }))
-    expect(screen.getByLabelText('note')).toHaveValue('')
-    expect(stored()).toBe('')
-    type('note', 'z')
+    type('name', 'z')
+    expect(stored()).toBe('{"before":{"name":"web"},"values":{"name":"z"}}')
     forgetDrafts()
     expect(stored()).toBe('')
   })
@@ -78,8 +80,7 @@ describe('typed text', () => {
     for (const text of ['{', '[]', 'null', '{"name":"old format"}', JSON.stringify({ before: first, values })]) {
       sessionStorage.setItem('bcm-draft/admin/things/1', text)
       await open()
-      expect(screen.getByLabelText('name')).toHaveValue('web')
-      expect(screen.getByLabelText('password')).toHaveValue('')
+      expect(screen.queryByRole('button', { name: 'Take them back' })).toBeNull()
     }
   })
 })

@@ -111,6 +111,7 @@ describe('a form that edits an object', () => {
     await openTask(task)
     await type('Daily', '5')
     await openTask(theirs)
+    await click('Take them back')
     await click('Save')
 
     expect(await question()).toEqual([['Daily', '99', '5']])
@@ -185,6 +186,6 @@ describe('a form that edits an object', () => {
   it('creates an object only if there still is none', async () => {
     const edit = { read: async () => null, draftOf: () => ({}), write: async (change: { headers: object }) => change }
 
-    expect((await saveEdit({}, {}, edit, 'key')).headers).toMatchObject({ 'If-None-Match': '*' })
+    expect((await saveEdit({}, {}, edit)).headers).toMatchObject({ 'If-None-Match': '*' })
   })
 })

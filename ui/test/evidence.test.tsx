@@ -20,6 +20,7 @@ it('a restore that has skipped its file says so, and offers the other rules', as
     kind: 'restore',
     backup: 'b1',
     status: 'succeeded',
+    result: 'skipped',
     path: '/report',
     origin: true,
     node: 'n1',

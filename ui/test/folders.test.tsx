@@ -38,7 +38,7 @@ const created = {
     retention: {},
     nodes: [],
   },
-  ...{ priority: 0, retry: { attempts: 1 }, max_runtime: '', bandwidth: [], pre: [], post: [] },
+  ...{ priority: 0, retry: { attempts: 1 }, max_runtime: '', max_age: '', bandwidth: [], pre: [], post: [] },
 }
 
 const open = async (url = '/tasks?edit=%3F', agent = 'web-1') => {
@@ -50,6 +50,7 @@ const open = async (url = '/tasks?edit=%3F', agent = 'web-1') => {
     'GET /v1/clients/web-1': { id: 'c1', name: 'web-1', node: agent },
     'POST /v1/tasks': created,
     'GET /v1/tasks/web-1-etc': { ...created, source: { paths: ['/srv/data'] } },
+    'GET /v1/tasks/t1': { ...created, source: { paths: ['/srv/data'] } },
     'GET /v1/tasks/new': created,
   })
   const form = within(await drawer())

@@ -21,12 +21,13 @@ const night = {
 }
 
 it.each([
-  { enabled: true, button: 'Disable', next: 'Enable' },
-  { enabled: false, button: 'Enable', next: 'Disable' },
+  { enabled: true, button: 'Disable…', next: 'Enable' },
+  { enabled: false, button: 'Enable', next: 'Disable…' },
 ])('the button $button changes the status of a group', async ({ enabled, button, next }) => {
   let group = { ...night, enabled }
   const { asked } = await openPage('/groups', GroupsPage, '/groups?group=night', {
     'GET /v1/groups/night': () => group,
+    'GET /v1/groups/g1': () => group,
     'PATCH /v1/groups/g1': () => {
       group = { ...night, enabled: !enabled }
       return group
@@ -34,6 +35,11 @@ it.each([
   })
   const details = within(await drawer())
   fireEvent.click(await details.findByRole('button', { name: button }))
+  if (enabled) {
+    await screen.findByText('You are a member, and may not be able to undo this.')
+    fireEvent.change(screen.getByLabelText(/to confirm/), { target: { value: 'night' } })
+    fireEvent.click(screen.getByRole('button', { name: 'Disable' }))
+  }
 
   await details.findByRole('button', { name: next })
   expect(asked.find(({ what }) => what === 'PATCH /v1/groups/g1')?.body).toEqual({ enabled: !enabled })
@@ -43,7 +49,7 @@ it('the superusers cannot be disabled', async () => {
   const { asked } = await openPage('/groups', GroupsPage, '/groups?group=Superusers', {
     'GET /v1/groups/Superusers': { ...night, id: 'superusers', name: 'Superusers', predefined: true },
   })
-  const button = await within(await drawer()).findByRole('button', { name: 'Disable' })
+  const button = await within(await drawer()).findByRole('button', { name: 'Disable…' })
   fireEvent.click(button)
 
   expect(button).toHaveAttribute('aria-disabled', 'true')

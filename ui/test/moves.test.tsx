@@ -93,7 +93,7 @@ describe('move dialog', () => {
     const answers = [plan(planned('web')), approval]
     await open(dialog, { 'POST /v1/moves': () => answers.shift() })
     await click('Move 1 client')
-    await screen.findByText(/needs a second person: it shortens/)
+    await screen.findByText(/waits for approval: it shortens/)
     expect(screen.getByText('Move 1 client').closest('button')).toBeDisabled()
   })
 

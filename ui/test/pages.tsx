@@ -30,7 +30,7 @@ export const noImpact = {
 }
 const admin = {
   'GET /v1/stats': stats,
-  'GET /v1/me': { user: { name: 'admin' }, rights: ['*'] },
+  'GET /v1/me': { user: { name: 'admin' }, groups: ['night'], rights: ['*'] },
   'GET /v1/cluster': { leader: 'm1', members: [] },
 }
 const servers = page([

@@ -38,8 +38,8 @@ it.each([
 it('the arrow keys continue from the first hit', async () => {
   const { url, press } = await open('web', { 'GET /v1/clients': client })
   await screen.findByText('.example.org')
-  press('ArrowUp')
+  press('ArrowDown')
   press('Enter')
 
-  await waitFor(() => expect(url()).toBe('/find?name=web'))
+  await waitFor(() => expect(url()).toBe('/notifications')) // for its webhooks
 })

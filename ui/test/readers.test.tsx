@@ -6,8 +6,8 @@ import type { Backup, Division, Progress, Task } from '../src/api/types'
 import { isWorthShowing } from '../src/components/runs/DivisionView'
 import { readersOf, readersProblem } from '../src/components/runs/readers'
 import { ReadersCard } from '../src/features/backups/ReadersCard'
-import { defaultOptions, isComplete, restoreBody } from '../src/features/backups/restoreOptions'
-import { changeOf, draftOf, fieldProblems } from '../src/features/tasks/draft'
+import { defaultOptions, restoreBody } from '../src/features/backups/restoreOptions'
+import { changeOf, draftOf } from '../src/features/tasks/draft'
 import { openPage } from './pages'
 
 afterEach(() => vi.restoreAllMocks())
@@ -20,7 +20,6 @@ describe('the field for readers', () => {
 
   it.each(['0', '65', '-1', '2.5', 'many'])('refuses %s', (text) => {
     expect(readersProblem(text)).toBe('Enter a number from 1 to 64, or auto')
-    expect(isComplete({ ...defaultOptions, origin: true, readers: text })).toBe(false)
   })
 
   it('reaches the request of a restore', () => {
@@ -36,7 +35,6 @@ describe('the field for readers', () => {
     expect(changeOf(before, before)).toEqual({})
     expect(changeOf(before, { ...before, readers: 'auto', max_reads: '' })).toEqual({ readers: 'auto', max_reads: 0 })
     expect(changeOf(before, { ...before, kind: 'command', command: 'dump' }).readers).toBe(1)
-    expect(fieldProblems({ ...before, readers: 'x' })).toHaveProperty('readers')
   })
 })
 

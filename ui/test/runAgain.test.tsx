@@ -4,7 +4,14 @@ import { expect, it } from 'vitest'
 import { BackupsPage } from '../src/features/backups/BackupsPage'
 import { openPage } from './pages'
 
-const backup = (id: string, task: string, status: string) => ({ id, task, status, client: 'web-1', stats: {} })
+const backup = (id: string, task: string, status: string) => ({
+  id,
+  task,
+  task_id: task || undefined,
+  status,
+  client: 'web-1',
+  stats: {},
+})
 
 it('selected backups are run again if they are incomplete, and each task once', async () => {
   const items = [
@@ -19,7 +26,7 @@ it('selected backups are run again if they are incomplete, and each task once', 
   })
 
   for (const { id } of items) fireEvent.click(await screen.findByLabelText(new RegExp(`^Select .* ${id}$`)))
-  fireEvent.click(screen.getByRole('button', { name: 'Run again' }))
+  fireEvent.click(screen.getByRole('button', { name: 'Run again (3)' }))
 
   await waitFor(() => expect(screen.queryByRole('region', { name: 'Selected rows' })).toBeNull())
   expect(

@@ -123,7 +123,7 @@ it('the dialog to remove a server describes the effects on servers', async () =>
     answers,
   )
   await screen.findByText(/The server itself stays unchanged/)
-  expect(screen.getByRole('checkbox', { name: 'Remove even though the cluster manages it' })).toBeInTheDocument()
+  expect(await screen.findByRole('checkbox', { name: /the cluster manages it/ })).toBeInTheDocument()
   expect(screen.queryByText(/certificate becomes invalid/)).toBeNull()
 })
 

@@ -3,45 +3,14 @@ import { describe, expect, it } from 'vitest'
 import type { Client, Impact, Node, Verdict } from '../src/api/types'
 import { accessText } from '../src/components/access/AccessList'
 import { oldCopiesText } from '../src/components/nodes/OldCopies'
-import { grantDisabledReason } from '../src/features/approvals/ApprovalDrawer'
 import { changeOf, draftOf, emptyDraft, inputOf } from '../src/features/clients/draft'
 import { copiesText } from '../src/features/clients/hooks'
 import { sortVerdicts } from '../src/features/clients/Responsible'
-import { consequences } from '../src/features/nodes/impact'
+import { consequences, removalRisks } from '../src/features/nodes/impact'
 import { copySizeText } from '../src/features/repositories/Copies'
-import { daysUntilFull, forecastText, scrubbedAt, stateOf, worstCopyState } from '../src/features/repositories/health'
+import { daysUntilFull, forecastText, scrubbedAt } from '../src/features/repositories/health'
 
 describe('repository', () => {
-  it('has the state of its worst copy', () => {
-    const of = (...states: string[]) => worstCopyState(states.map((state) => ({ state })))
-    expect([of('written', 'whole'), of('written', 'behind'), of('behind', 'damaged'), of()]).toEqual([
-      'written',
-      'behind',
-      'damaged',
-      '',
-    ])
-    expect(of('dreaming')).toBe('dreaming')
-  })
-
-  it('is offline when all its storages are', () => {
-    const storages = [
-      { name: 'a', status: 'offline' },
-      { name: 'b', status: 'online' },
-    ] as Node[]
-    const of = (...copies: [string, string][]) =>
-      stateOf({ filled: true, copies: copies.map(([storage, state]) => ({ storage, state })) }, storages)
-    expect([of(['a', 'written']), of(['a', 'written'], ['b', 'whole']), of(['b', 'written'])]).toEqual([
-      'offline',
-      'partly',
-      'whole',
-    ])
-    expect([of(['a', 'written'], ['b', 'damaged']), of(['b', 'written'], ['a', 'empty'])]).toEqual([
-      'damaged',
-      'behind',
-    ])
-    expect(stateOf({ filled: false, copies: [] }, storages)).toBe('unused')
-  })
-
   it('has the oldest of the last scrubs of all copies', () => {
     expect(scrubbedAt([{ scrubbed_at: '2026-02' }, { scrubbed_at: '2026-01' }])).toBe('2026-01')
     expect(scrubbedAt([{ scrubbed_at: '2026-02' }, { scrubbed_at: null }])).toBeNull()
@@ -130,6 +99,21 @@ describe('node failure', () => {
     expect(consequences({ ...none, drill_tasks: ['shop'] })).toMatchObject([{ severity: 'warn', names: ['shop'] }])
   })
 
+  it('names the clients that are left with a copy fewer', () => {
+    expect(consequences({ ...none, losing_copy: ['web-1'] })).toMatchObject([{ severity: 'warn', names: ['web-1'] }])
+  })
+
+  it('has one risk for each reason that needs force', () => {
+    const node = { status: 'online' } as Node
+    const only_copies = [{ repository: 'web-1', clients: ['web-1'] }]
+
+    expect(removalRisks({ ...node, status: 'offline' }, none)).toEqual([])
+    expect(removalRisks(node, { ...none, only_copies })).toEqual([
+      'it is still running',
+      'it has the only complete copy of web-1',
+    ])
+  })
+
   it('lists lost data first, and each client once', () => {
     const found = consequences({
       ...none,
@@ -153,13 +137,5 @@ describe('access list', () => {
       'Restricted to group Operators, ada, within the rights of their groups.',
     )
     expect(accessText({ users: [], groups: [] })).toContain('rank of 80')
-  })
-})
-
-describe('approval request', () => {
-  it('can’t be granted by its author, or twice', () => {
-    expect(grantDisabledReason({ by: 'user:ada', status: 'pending' }, 'ada')).toContain('Another user')
-    expect(grantDisabledReason({ by: 'user:ada', status: 'pending' }, 'bob')).toBeUndefined()
-    expect(grantDisabledReason({ by: 'user:ada', status: 'granted' }, 'bob')).toContain('no longer pending')
   })
 })

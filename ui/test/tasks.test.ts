@@ -117,7 +117,11 @@ describe('retention', () => {
       { backup: 'b', keep: false, bytes: 40e9, reasons: [], started_at: '' },
     ]
     expect(keptText({ kept: 1, gone: 1, items })).toBe('1 backup is kept, 1 backup (37.3 GiB) is deleted.')
-    expect(keptText({ kept: 2, gone: 0, items: items.slice(0, 1) })).toBe('2 backups are kept, none deleted.')
+    expect(keptText({ kept: 2, gone: 0, items: items.slice(0, 1) })).toBe('2 backups are kept, none is deleted now.')
+    const young = { ...items[0]!, later: true }
+    expect(keptText({ kept: 2, gone: 0, items: [items[0]!, young] })).toBe(
+      '1 backup is kept, 1 backup is deleted later.',
+    )
     expect(keptText({ kept: 0, gone: 0, items: [] })).toBe('No backups yet.')
   })
 })
@@ -134,7 +138,7 @@ describe('latest backup of a task', () => {
 describe('text fields', () => {
   it('are parsed line by line', () => {
     expect(lines(' a \n\nb')).toEqual(['a', 'b'])
-    expect(labelsOf('rack=7\nfast\n = x')).toEqual({ rack: '7', fast: '', '': 'x' })
+    expect(labelsOf('rack = 7\nfast=')).toEqual({ rack: '7', fast: '' })
     expect(labelLines({ rack: '7', fast: '' })).toBe('rack=7\nfast=')
   })
 

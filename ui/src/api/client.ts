@@ -2,8 +2,11 @@ import createClient, { type Middleware } from 'openapi-fetch'
 import { approvalReason } from '../text/deletions'
 import { parseDuration } from '../text/durations'
 import { base, publicPath } from './base'
+import { deliver } from './delivery'
+import neededRights from './neededRights.json'
 import { Problem } from './problem'
 import { localise } from './prose'
+import { hasRight, missingRightText } from './rights'
 import type { paths } from './schema'
 import type { Approval, ProblemBody } from './types'
 
@@ -22,9 +25,13 @@ class Connection {
   responder: Responder = { by: '', leader: '' }
   /** The index of the first response since the login. No response in the cache is older. */
   firstIndex = ''
+  /** The rights of the user, as last read. */
+  rights = ['*']
   private readonly listeners = new Set<Listener>()
   /** Called when the server no longer accepts the session. */
   onSessionEnd: Listener = () => {}
+  /** Called when the server refuses a request, which may be because the user has lost a right. */
+  onRefusal: Listener = () => {}
   /** Called with what a manager has to say about a change that it has made. */
   onNotice: (text: string) => void = () => {}
 
@@ -52,25 +59,20 @@ class Connection {
 export const connection = new Connection()
 
 const middleware: Middleware = {
-  onRequest({ request }) {
-    if (request.method !== 'GET' && !request.headers.has('Bcm-Request-Id')) {
-      request.headers.set('Bcm-Request-Id', requestId())
-    }
-    return request
+  onRequest({ request, schemaPath }) {
+    // The manager would refuse it too, and write that into the audit trail.
+    const right = (neededRights as Record<string, string>)[`${request.method} ${schemaPath}`]
+    if (right && !hasRight(connection.rights, right)) throw new Problem(403, { detail: missingRightText(right) })
   },
   onResponse({ request, response }) {
     connection.update(response.headers)
     const notice = response.headers.get('Bcm-Notice')
     if (notice && request.method !== 'GET') connection.onNotice(notice)
+    if (response.status === 403 && !request.url.endsWith('/v1/me')) connection.onRefusal()
     if (response.status === 401 && !new URL(request.url).pathname.startsWith(publicPath('/v1/login')))
       connection.onSessionEnd()
     return response
   },
-}
-
-/** Returns an idempotency key: repeating a request with the same key has no second effect. */
-export function requestId(): string {
-  return crypto.randomUUID()
 }
 
 /** Typed client for the API of the manager that served this page. */
@@ -78,7 +80,7 @@ export const api = createClient<paths>({
   baseUrl: window.location.origin + base,
   credentials: 'same-origin',
   querySerializer: { array: { style: 'form', explode: true } },
-  fetch: (request) => globalThis.fetch(request),
+  fetch: deliver,
 })
 
 api.use(middleware)
@@ -94,7 +96,7 @@ function approvalRequired(data: unknown): Partial<ProblemBody> {
   const reason = approvalReason(data as Approval)
   return {
     code: 'approval_required',
-    detail: `This change needs a second person: ${reason}. Another user must grant it on the Approvals page.`,
+    detail: `This change waits for approval: ${reason}. Another user must grant it on the Approvals page.`,
   }
 }
 

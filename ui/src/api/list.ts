@@ -64,6 +64,12 @@ export function hasText(q: string | undefined, ...texts: (string | undefined)[])
   return !q || texts.some((text) => text?.toLowerCase().includes(q.toLowerCase()))
 }
 
+/** Reads a whole list, for an action or a choice that must not miss a row. */
+export async function allPages<T>(read: (page: PageRequest) => Promise<Page<T>>, next?: string): Promise<T[]> {
+  const page = await read({ limit: maxPageSize, next })
+  return page.next ? [...page.items, ...(await allPages(read, page.next))] : page.items
+}
+
 /** Asks for the page after these, large enough to reach a row. A refresh then needs no more pages than before. */
 function nextPage(pages: Page<unknown>[], wantedRow: number): PageRequest | undefined {
   const next = pages.at(-1)?.next

@@ -1,6 +1,7 @@
 import { useSyncExternalStore } from 'react'
 import { publicPath } from './base'
 import { localise } from './prose'
+import { hasRight } from './rights'
 import type { DivisionSummary, Progress } from './types'
 
 /** Topics of the event stream, with the right that each one requires. */
@@ -26,9 +27,7 @@ export type Topic = keyof typeof topicRights
 
 /** Returns the topics that these rights allow. The server refuses a stream with any other topic. */
 export function topicsFor(mine: string[]): Topic[] {
-  return (Object.keys(topicRights) as Topic[]).filter(
-    (topic) => mine.includes('*') || mine.includes(topicRights[topic]),
-  )
+  return (Object.keys(topicRights) as Topic[]).filter((topic) => hasRight(mine, topicRights[topic]))
 }
 
 /** An object in an event. It has the same fields as in lists. */

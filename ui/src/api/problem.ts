@@ -1,3 +1,4 @@
+import { capitalise } from '../text/format'
 import type { ProblemBody } from './types'
 
 /** An error response of the server, or the lack of any response. */
@@ -29,18 +30,30 @@ export class Problem extends Error {
     this.secondFactor = body.second_factor
   }
 
+  /** Whether the change was not made yet, because another user must grant it. */
+  get awaitsApproval(): boolean {
+    return this.status === 202
+  }
+
+  /** Whether it is unknown if the change was made. */
+  get isUnanswered(): boolean {
+    return this.code === 'unanswered'
+  }
+
   /** Whether the same request may succeed later. */
   get retryable(): boolean {
     return this.status === 0 || this.status === 429 || this.status >= 500
   }
 }
 
-/** Maps errors to form fields: "groups[0]" belongs to "groups", "source.paths" to "source". */
+/** Maps errors to form fields. One about "source.paths[0]" is found as "source", "source.paths" and "paths". */
 function fieldsOf(errors: { field?: string; message?: string }[]): Record<string, string> {
   const fields: Record<string, string> = {}
   for (const { field = '', message } of errors) {
-    const name = field.replace(/[[.].*$/, '')
-    if (message && !(name in fields)) fields[name] = message[0]!.toUpperCase() + message.slice(1)
+    if (!message) continue
+
+    const parts = field.replace(/\[.*?\]/g, '').split('.')
+    for (const name of [parts[0]!, parts.join('.'), parts.at(-1)!]) fields[name] ??= capitalise(message)
   }
   return fields
 }

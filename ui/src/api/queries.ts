@@ -1,4 +1,4 @@
-import { type Query, QueryClient } from '@tanstack/react-query'
+import { type Query, QueryClient, queryOptions } from '@tanstack/react-query'
 import { repeatLateRequests } from './lateResponses'
 import { type Change, live, type Topic } from './live'
 import { merge } from './patch'
@@ -31,6 +31,19 @@ export const keys = {
   top: (noun: Noun, params: object) => [noun, 'top', params] as const,
 }
 
+/**
+ * Returns the query for one object, by its name or ID; "" asks for nothing. While the object is shown, it is read by
+ * its ID, and so survives a change of its name. Afterwards it is forgotten, because the name may pass to another.
+ */
+export function objectQuery<T extends { id: string }>(noun: Noun, ref: string, read: (ref: string) => Promise<T>) {
+  return queryOptions({
+    queryKey: keys.one(noun, ref),
+    queryFn: ({ client, queryKey }) => read(client.getQueryData<T>(queryKey)?.id ?? ref),
+    enabled: ref !== '',
+    gcTime: 0,
+  })
+}
+
 /** Minimum time in ms between two refetches that changes cause. */
 const minRefreshInterval = 1000
 
@@ -44,7 +57,6 @@ export function newQueryClient(): QueryClient {
         retryDelay: (count) => 400 * 2 ** count,
         networkMode: 'always',
       },
-      mutations: { networkMode: 'always' },
     },
   })
 }

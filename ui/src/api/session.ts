@@ -1,24 +1,43 @@
-import { type QueryClient, useQuery, useSuspenseQuery } from '@tanstack/react-query'
-import { useSyncExternalStore } from 'react'
+import { type QueryClient, useQuery, useQueryClient, useSuspenseQuery } from '@tanstack/react-query'
+import { useEffect, useRef, useSyncExternalStore } from 'react'
 import { api, connection, type Responder, unwrap } from './client'
+import { live } from './live'
 import { keys } from './queries'
+import { hasRight, missingRightText } from './rights'
 import type { Cluster, Stats } from './types'
 
 /** Query for the logged-in user. */
 export const meQuery = {
   queryKey: keys.me,
-  queryFn: () => unwrap(api.GET('/v1/me')),
+  queryFn: async () => {
+    const me = await unwrap(api.GET('/v1/me'))
+    connection.rights = me.rights
+    return me
+  },
   staleTime: 60_000,
+}
+
+/** Keeps the console in line with the rights of the user, which an administrator may change at any time. */
+export function useChangingRights(): string[] {
+  const queries = useQueryClient()
+  const { data, refetch } = useSuspenseQuery({ ...meQuery, refetchInterval: 15_000 })
+  const { rights } = data
+
+  // The manager ends the event stream when the user loses a right that it needs.
+  useEffect(() => live.onState(() => live.getState().phase === 'reconnecting' && void refetch()), [refetch])
+
+  const known = useRef(rights)
+  useEffect(() => {
+    if (known.current !== rights) void queries.resetQueries({ predicate: ({ queryKey }) => queryKey[0] !== keys.me[0] })
+    known.current = rights
+  }, [rights, queries])
+
+  return rights
 }
 
 /** Returns the logged-in user. Only pages behind the login may use it. */
 export function useMe() {
   return useSuspenseQuery(meQuery).data
-}
-
-/** Whether the list grants a right. The entry "*" grants all rights. */
-export function hasRight(rights: string[], right: string): boolean {
-  return rights.includes('*') || rights.includes(right)
 }
 
 /** Whether the user has a right. Queries that need a missing right are not sent. */
@@ -66,20 +85,14 @@ export async function logout(client: QueryClient) {
   client.clear()
 }
 
-const missingRight = 'You need the right'
-
-/** Whether a reason of useDisabledReason will last. Buttons are then hidden instead of being disabled. */
-export function lacksRight(reason: string | undefined): boolean {
-  return reason?.startsWith(missingRight) ?? false
-}
-
 /** Returns why the user can't do something that requires the right, or undefined if the user can. */
 export function useDisabledReason(right: string): string | undefined {
   const allowed = useRight(right)
-  const cluster = useCluster()
-  if (!allowed) return `${missingRight} ${right}.`
-  if (cluster.data && !cluster.data.leader) return 'Read-only: the managers currently have no leader.'
-  return undefined
+  const { stateAt } = useResponder()
+  if (!allowed) return missingRightText(right)
+
+  const needsLeader = !right.endsWith(':read')
+  return needsLeader && stateAt !== undefined ? 'Read-only: the managers currently have no leader.' : undefined
 }
 
 /** The managers, for the topology and for links when this manager stops responding. */

@@ -6,12 +6,14 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { type KeyboardEvent, useEffect, useLayoutEffect, useState } from 'react'
 import { api, unwrap } from '../api/client'
-import { hasRight, useMe } from '../api/session'
+import { hasRight } from '../api/rights'
+import { useMe } from '../api/session'
 import { useEscape } from '../components/dialog/useEscape'
 import {
   IconBackups,
   IconClients,
   IconFind,
+  IconManual,
   IconNodes,
   IconRun,
   IconSearch,
@@ -20,7 +22,9 @@ import {
 } from '../components/icons'
 import { isRemote, refOf } from '../components/sesam/origin'
 import { backupLook } from '../components/status/states'
+import { findSections } from '../features/manual/sections'
 import { dateTime } from '../text/format'
+import { fileName } from '../text/paths'
 import { canOpen } from './access'
 import { commands } from './commands'
 import { matches, pages } from './pages'
@@ -29,6 +33,8 @@ const [store, palette] = createSpotlight()
 
 /** Opens and closes the search. */
 export { palette }
+
+const minManualSearch = 3
 
 interface Hit {
   id: string
@@ -102,7 +108,7 @@ function usePagesAndCommands(text: string): { named: Group[]; related: Group } {
 function useFileSearch(text: string): Group {
   const navigate = useNavigate()
   const { rights } = useMe()
-  const name = text.split(/[/\\]/).findLast(Boolean) // the search takes names, not paths
+  const name = fileName(text)
   if (!name || !canOpen('/find', rights)) return { title: 'Files', hits: [] }
 
   const hit = {
@@ -113,6 +119,28 @@ function useFileSearch(text: string): Group {
     go: () => void navigate({ to: '/find', search: { name } }),
   }
   return { title: 'Files', hits: [hit] }
+}
+
+/** Returns the sections of the manual that have all words of the text. */
+function useManual(text: string): Group {
+  const navigate = useNavigate()
+  const sections = useQuery({
+    queryKey: ['manual'],
+    queryFn: async () => (await import('../features/manual/manual')).readSections(),
+    enabled: text.length >= minManualSearch,
+    staleTime: 'static',
+  }).data
+
+  const hits = findSections(text.length < minManualSearch ? [] : (sections ?? []), text).map(
+    ({ page, id, title, pageTitle }) => ({
+      id: `${page}#${id}`,
+      label: title,
+      note: pageTitle,
+      icon: IconManual,
+      go: () => void navigate({ to: '/manual/$page', params: { page }, hash: id }),
+    }),
+  )
+  return { title: 'Manual', hits }
 }
 
 /** Returns the matching objects by kind, and whether they still belong to an earlier text. */
@@ -238,7 +266,9 @@ export function Palette() {
   const text = typed.trim()
   const { named, related } = usePagesAndCommands(text)
   const { objects, searching } = useObjects(text)
-  const groups = [...named, ...objects, related, useFileSearch(text)].filter(({ hits }) => hits.length > 0)
+  const groups = [...named, ...objects, related, useFileSearch(text), useManual(text)].filter(
+    ({ hits }) => hits.length > 0,
+  )
   const onKey = usePostponedEnter(searching && named.every(({ hits }) => hits.length === 0), opened)
 
   return (

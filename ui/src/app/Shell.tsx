@@ -4,7 +4,7 @@ import { Outlet, useNavigate } from '@tanstack/react-router'
 import { type ReactNode, useEffect } from 'react'
 import { connection } from '../api/client'
 import { live, topicsFor } from '../api/live'
-import { useMe } from '../api/session'
+import { useChangingRights, useMe } from '../api/session'
 import { Modal } from '../components/dialog/Dialog'
 import { useEscape } from '../components/dialog/useEscape'
 import { Banner, OutageContext, useOutage } from '../components/page/Banner'
@@ -50,7 +50,7 @@ export function Shell() {
   const [help, setHelp] = useDisclosure(false)
   const navigate = useNavigate()
   useEscape(menu, setMenu.close)
-  const { rights } = useMe()
+  const rights = useChangingRights()
   useEffect(() => {
     live.start(topicsFor(rights), connection.firstIndex)
     return () => live.stop()

@@ -1,5 +1,5 @@
 import { useLocation } from '@tanstack/react-router'
-import { hasRight } from '../api/session'
+import { hasRight } from '../api/rights'
 import { pages } from './pages'
 
 /** Whether a user with these rights can use a page. */

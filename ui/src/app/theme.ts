@@ -66,7 +66,13 @@ export const theme = createTheme({
         comboboxProps: { shadow: 'md', withinPortal: false, floatingStrategy: 'fixed' },
       },
     },
-    MultiSelect: { defaultProps: { comboboxProps: { shadow: 'md', withinPortal: false, floatingStrategy: 'fixed' } } },
+    MultiSelect: {
+      defaultProps: {
+        searchable: true,
+        selectFirstOptionOnChange: true,
+        comboboxProps: { shadow: 'md', withinPortal: false, floatingStrategy: 'fixed' },
+      },
+    },
   },
 })
 

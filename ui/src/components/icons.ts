@@ -5,6 +5,7 @@ export { default as IconArrowDown } from '@tabler/icons-react/dist/esm/icons/Ico
 export { default as IconArrowUp } from '@tabler/icons-react/dist/esm/icons/IconArrowUp.mjs'
 export { default as IconAlerts } from '@tabler/icons-react/dist/esm/icons/IconBell.mjs'
 export { default as IconSilenced } from '@tabler/icons-react/dist/esm/icons/IconBellOff.mjs'
+export { default as IconManual } from '@tabler/icons-react/dist/esm/icons/IconBook.mjs'
 export { default as IconBuckets } from '@tabler/icons-react/dist/esm/icons/IconBucket.mjs'
 export { default as IconSchedules } from '@tabler/icons-react/dist/esm/icons/IconCalendarClock.mjs'
 export { default as IconCertificates } from '@tabler/icons-react/dist/esm/icons/IconCertificate.mjs'

@@ -68,8 +68,10 @@ export function shortDuration(text: string): string {
 
 /**
  * Converts what was typed into a form to a duration of the API: "7d" for "7 days".
- * Invalid input is left for the server to reject.
+ * Other spaces stay, so that "1 5m" doesn't become 15 minutes.
  */
 export function apiDuration(typed: string): string {
-  return typed.replace(/(day|hour|minute|min|second|sec)s?/gi, (word) => word[0]!.toLowerCase()).replace(/\s+/g, '')
+  return typed
+    .replace(/(day|hour|minute|min|second|sec)s?/gi, (word) => word[0]!.toLowerCase())
+    .replace(/(?<!\d)\s+|\s+(?![\s\d.])/g, '')
 }

@@ -15,12 +15,12 @@ export function changedFields<T extends object>(before: T, after: T): Partial<T>
   return out
 }
 
-/** Parses labels such as "rack=7", one per line. A line without "=" is a label without a value. */
+/** Parses labels such as "rack=7", one per line. The text must have passed the check labelPairs. */
 export function labelsOf(text: string): Record<string, string> {
   return Object.fromEntries(
     lines(text).map((line) => {
       const at = line.indexOf('=')
-      return at < 0 ? [line, ''] : [line.slice(0, at).trim(), line.slice(at + 1).trim()]
+      return [line.slice(0, at).trim(), line.slice(at + 1).trim()]
     }),
   )
 }

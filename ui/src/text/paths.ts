@@ -8,3 +8,8 @@ export function breadcrumbs(path: string): { name: string; path: string }[] {
   const names = path.split('/').filter(Boolean)
   return [{ name: '/', path: '/' }, ...names.map((name, i) => ({ name, path: `/${names.slice(0, i + 1).join('/')}` }))]
 }
+
+/** Returns the last part of a pasted path, because the search for files takes only names. */
+export function fileName(path: string): string {
+  return path.trim().split(/[/\\]/).findLast(Boolean) ?? ''
+}

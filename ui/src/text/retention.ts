@@ -24,7 +24,7 @@ export function retentionText(retention: Retention | undefined): string {
 
 export const logText = (hours: number) => (hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`)
 
-/** Converts form fields to a retention. Empty and invalid fields are ignored. */
+/** Converts form fields to a retention. Empty fields and 0 mean no rule. */
 export function retentionOf(typed: Record<RuleName, string>): Retention {
   const out: Retention = {}
   for (const rule of rules) {

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { useDisabledReason, useMe } from '../../api/session'
+import { useMe } from '../../api/session'
 import { useUserNames } from '../form/names'
 import { IconCheck, IconX } from '../icons'
 import { ErrorPanel } from '../page/ErrorPanel'
@@ -22,8 +22,7 @@ interface Props {
 /** Checks whether a user has a right on an object, and explains the answer. */
 export function AccessCheck({ object, right: first, rights = dataRights }: Props) {
   const me = useMe().user.name
-  const canReadUsers = useDisabledReason('users:read') === undefined
-  const others = useUserNames(canReadUsers)
+  const others = useUserNames()
   const [user, setUser] = useState(me)
   const [right, setRight] = useState(first)
   const answer = useQuery({

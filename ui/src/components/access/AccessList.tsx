@@ -1,17 +1,18 @@
 import { MultiSelect } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { ACL } from '../../api/types'
+import { useSend } from '../change/useSend'
 import { ConfirmTyped } from '../dialog/ConfirmTyped'
 import { useEscape } from '../dialog/useEscape'
+import { ChangeForm } from '../form/ChangeForm'
 import { FormFoot } from '../form/FormFoot'
 import { useGroupNames, useUserNames } from '../form/names'
 import { useDraft } from '../form/useDraft'
-import { useSend } from '../form/useSend'
 import { Action } from '../page/Action'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { notifySuccess } from '../page/notify'
@@ -48,15 +49,12 @@ async function accessOf(kind: RestrictableKind, object: Props['object']): Promis
 
 /** Shows and edits the access list of an object, and checks what a user can do with it. */
 export function AccessList({ kind, object, right }: Props) {
-  const cannotRead = useDisabledReason('groups:read')
   const cannotWrite = useDisabledReason('groups:write')
   const [open, setOpen] = useState<'edit' | 'remove'>()
   const acl = useQuery({
     queryKey: keys.one('acls', `${kind}/${object.id}`),
     queryFn: () => accessOf(kind, object),
-    enabled: cannotRead === undefined,
   })
-  if (cannotRead !== undefined) return <Frame>{<p className="cell-muted">{cannotRead}</p>}</Frame>
   if (acl.error)
     return <Frame>{<ErrorPanel problem={asProblem(acl.error)} onRetry={() => void acl.refetch()} />}</Frame>
   if (acl.data === undefined) return <Frame>{<p className="cell-muted">Loading…</p>}</Frame>
@@ -111,32 +109,27 @@ function draftOf(acl: ACL | null) {
 }
 
 function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { acl: ACL | null; onDone: () => void }) {
-  const queries = useQueryClient()
   const form = useDraft(`acls/${kind}/${object.id}`, draftOf(acl))
   const { users, groups } = form.values
   useEscape(true, onDone)
-  const canReadUsers = useDisabledReason('users:read') === undefined
-  const userNames = useUserNames(canReadUsers)
-  const groupNames = useGroupNames(true)
+  const userNames = useUserNames()
+  const groupNames = useGroupNames()
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const params = { path: { kind, object: object.id } }
-      await form.save(requestKey, {
+      await form.save({
         read: () => accessOf(kind, object),
         draftOf,
         write: ({ after, headers }) => unwrap(api.PUT('/v1/acls/{kind}/{object}', { params, body: after, headers })),
       })
 
-      await queries.invalidateQueries({ queryKey: keys.all('acls') })
       notifySuccess(`Access to ${object.name} updated.`)
       form.forget()
       onDone()
     })
-  }
   return (
-    <form className="dialog drawer-form" onSubmit={submit}>
+    <ChangeForm name="access-list" className="dialog drawer-form" onSubmit={submit}>
       <MultiSelect
         label="Groups"
         data={groupNames.map((g) => g.value)}
@@ -164,11 +157,10 @@ function Edit({ kind, object, acl, onDone }: Pick<Props, 'kind' | 'object'> & { 
         busy={busy}
         disabled={users.length + groups.length === 0}
         problem={problem}
-        fields={['groups', 'users']}
         draft={form}
         onCancel={onDone}
       />
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -179,10 +171,8 @@ function RemoveRestrictionDialog({
   opened,
   onClose,
 }: Pick<Props, 'kind' | 'object'> & { acl: ACL | null; opened: boolean; onClose: () => void }) {
-  const queries = useQueryClient()
   const confirm = async () => {
     await unwrap(api.DELETE('/v1/acls/{kind}/{object}', { params: { path: { kind, object: object.id } } }))
-    await queries.invalidateQueries({ queryKey: keys.all('acls') })
     notifySuccess(`Access to ${object.name} is no longer restricted.`)
   }
   return (

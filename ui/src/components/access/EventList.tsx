@@ -1,6 +1,6 @@
 import type { Event } from '../../api/types'
 import { exactTime, timeOfDay } from '../../text/format'
-import { actionName } from './actionNames'
+import { eventName } from './actionNames'
 
 /**
  * Returns the readable name of an actor: "ada" for "user:ada". Actors other than users and nodes are
@@ -31,7 +31,7 @@ export function EventList({ events, loading }: { events: Event[]; loading: boole
           </time>
           <span className={`live-dot tone-${event.result !== 'ok' ? 'red' : 'blue'}`} aria-hidden="true" />
           <span>
-            {actionName(event.action)}
+            {eventName(event)}
             {actor(event.actor) !== 'cluster' && ` by ${actor(event.actor)}`}
             {outcomeText(event)}
           </span>

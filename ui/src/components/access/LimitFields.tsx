@@ -1,7 +1,11 @@
-import { Checkbox, MultiSelect, Textarea } from '@mantine/core'
+import { Checkbox, MultiSelect } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import type { Group } from '../../api/types'
 import { labelLines, labelsOf, labelTexts } from '../../text/lines'
-import { useClientNames } from '../form/names'
+import { CheckedLines } from '../form/CheckedInput'
+import { labelPairs } from '../form/checks'
+import { allClients } from '../form/names'
+import { clusterOrigin, isRemote } from '../sesam/origin'
 
 type Limit = Pick<Group, 'all_clients' | 'clients' | 'client_labels' | 'download'>
 
@@ -28,8 +32,19 @@ export function limitSummary({ all_clients, clients, client_labels, download }: 
   return (all_clients === false ? chosen : 'All') + (download === false ? '; no downloads' : '')
 }
 
+/** Returns the name that means only this client in a limit. A bare name would include its namesakes on servers. */
+export function limitName(client: { id: string; name: string; origin: string }): string {
+  return `${isRemote(client) ? client.origin : clusterOrigin}/${client.name}`
+}
+
+interface Props {
+  values: Draft
+  set: (change: Partial<Draft>) => void
+  errors?: Record<string, string>
+}
+
 /** The fields that limit rights to some clients. */
-export function LimitFields({ values, set }: { values: Draft; set: (change: Partial<Draft>) => void }) {
+export function LimitFields({ values, set, errors }: Props) {
   return (
     <>
       <Checkbox
@@ -38,7 +53,7 @@ export function LimitFields({ values, set }: { values: Draft; set: (change: Part
         checked={!values.all_clients}
         onChange={(event) => set({ all_clients: !event.currentTarget.checked })}
       />
-      {!values.all_clients && <Clients values={values} set={set} />}
+      {!values.all_clients && <Clients values={values} set={set} errors={errors} />}
       <Checkbox
         size="xs"
         label="Restore files, but don’t download them"
@@ -49,22 +64,31 @@ export function LimitFields({ values, set }: { values: Draft; set: (change: Part
   )
 }
 
-function Clients({ values, set }: Parameters<typeof LimitFields>[0]) {
+function Clients({ values, set, errors }: Props) {
+  const known = useQuery(allClients).data ?? []
+  const hasServers = known.some(isRemote)
+  const offered = known.filter(({ name }) => !values.clients.includes(name)).map(limitName)
+  const labelOf = (name: string) => (hasServers ? name : name.replace(`${clusterOrigin}/`, ''))
+
   return (
     <div className="form-row">
       <MultiSelect
         label="These clients"
-        data={[...new Set([...values.clients, ...useClientNames('all').map(({ value }) => value)])]}
+        data={[...new Set([...values.clients, ...offered])].map((value) => ({ value, label: labelOf(value) }))}
+        limit={200}
+        error={errors?.clients}
         value={values.clients}
         onChange={(clients) => set({ clients })}
         searchable
       />
-      <Textarea
+      <CheckedLines
         label="And clients with all these labels"
+        error={errors?.client_labels}
         placeholder="team=shop"
         autosize
         value={values.client_labels}
-        onChange={(event) => set({ client_labels: event.currentTarget.value })}
+        check={labelPairs}
+        onChange={(text) => set({ client_labels: text })}
       />
     </div>
   )

@@ -193,3 +193,11 @@ export const actionNames: Record<string, string> = {
 export function actionName(action: string): string {
   return Object.hasOwn(actionNames, action) ? actionNames[action]! : action
 }
+
+/** Says what happened in an event. The name of an action would claim that a refused one was done. */
+export function eventName({ action, result }: { action: string; result: string }): string {
+  if (result === 'ok' || action.endsWith('.refuse')) return actionName(action)
+
+  const [noun, verb = 'change'] = action.replaceAll('-', ' ').split('.')
+  return `Attempt to ${verb} ${noun}`
+}

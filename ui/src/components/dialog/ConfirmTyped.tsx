@@ -1,13 +1,18 @@
-import { Button, TextInput } from '@mantine/core'
-import { type FormEvent, type ReactNode, useEffect, useId, useState } from 'react'
-import { asProblem, type Problem } from '../../api/problem'
-import { ErrorPanel } from '../page/ErrorPanel'
+import { TextInput } from '@mantine/core'
+import { type ReactNode, useId, useState } from 'react'
+import { type Named } from '../change/sendEach'
+import { type Act, useSend } from '../change/useSend'
+import { ChangeForm } from '../form/ChangeForm'
+import { FormFoot } from '../form/FormFoot'
 import { Modal } from './Dialog'
+import { ObjectList } from './ObjectList'
 
 interface Props {
   opened: boolean
   onClose: () => void
   title: string
+  /** The objects that it changes, if the title doesn't name them. */
+  objects?: Named[]
   /** Explains the consequences. */
   children: ReactNode
   /** Text that must be typed to confirm. Without it, a click is enough. */
@@ -16,7 +21,9 @@ interface Props {
   confirmLabel: string
   /** Label of the cancel button. */
   cancelLabel?: string
-  onConfirm: () => Promise<void>
+  /** Keeps the user from confirming, until a choice in the dialog is made. */
+  disabled?: boolean
+  onConfirm: Act
 }
 
 /** Confirmation dialog for actions that can't be undone. */
@@ -28,30 +35,34 @@ export function ConfirmTyped(props: Props) {
   )
 }
 
-function Body({ onClose, children, phrase, confirmLabel, cancelLabel = 'Cancel', onConfirm }: Props) {
+function Body({
+  onClose,
+  objects,
+  children,
+  phrase,
+  confirmLabel,
+  cancelLabel = 'Cancel',
+  disabled,
+  onConfirm,
+}: Props) {
   const [typed, setTyped] = useState('')
-  const [busy, setBusy] = useState(false)
-  const [problem, setProblem] = useState<Problem>()
+  const { busy, problem, send } = useSend()
   const label = useId()
-  useEffect(() => setProblem(undefined), [typed])
-  const ready = phrase === undefined || typed.trim() === phrase
+  const ready = !disabled && (phrase === undefined || typed.trim() === phrase)
 
-  const submit = async (event: FormEvent) => {
-    event.preventDefault()
-    if (!ready || busy) return
-    setBusy(true)
-    try {
+  const submit = () =>
+    ready &&
+    send(async () => {
       await onConfirm()
       onClose()
-    } catch (thrown) {
-      setProblem(asProblem(thrown))
-      setBusy(false)
-    }
-  }
+    })
 
   return (
-    <form onSubmit={submit} className="dialog">
-      <div className="dialog-text">{children}</div>
+    <ChangeForm name="confirmation" onSubmit={submit} className="dialog">
+      <div className="dialog-text">
+        {objects && <ObjectList objects={objects} />}
+        {children}
+      </div>
       {phrase !== undefined && (
         <TextInput
           id={label}
@@ -67,15 +78,15 @@ function Body({ onClose, children, phrase, confirmLabel, cancelLabel = 'Cancel',
           data-autofocus
         />
       )}
-      {problem && <ErrorPanel problem={problem} />}
-      <div className="dialog-buttons">
-        <Button variant="default" onClick={onClose}>
-          {cancelLabel}
-        </Button>
-        <Button type="submit" color="danger" disabled={!ready} loading={busy}>
-          {confirmLabel}
-        </Button>
-      </div>
-    </form>
+      <FormFoot
+        submitLabel={confirmLabel}
+        danger
+        busy={busy}
+        disabled={!ready}
+        problem={problem}
+        onCancel={onClose}
+        cancelLabel={cancelLabel}
+      />
+    </ChangeForm>
   )
 }

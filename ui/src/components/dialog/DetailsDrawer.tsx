@@ -1,4 +1,5 @@
-import type { ReactNode } from 'react'
+import { Fragment, type ReactNode } from 'react'
+import { asProblem } from '../../api/problem'
 import { ObjectError } from '../page/ErrorPanel'
 import { Drawer } from './Dialog'
 
@@ -22,7 +23,8 @@ interface Props<T> {
 
 /** Drawer with the details of one object, or with the error if it can't be loaded. */
 export function DetailsDrawer<T>({ name, query, size, title, onClose, children }: Props<T>) {
-  const data = name === '' ? undefined : query.data
+  const isGone = query.error !== null && !asProblem(query.error).retryable
+  const data = name === '' || isGone ? undefined : query.data
   return (
     <Drawer
       opened={name !== ''}
@@ -31,7 +33,7 @@ export function DetailsDrawer<T>({ name, query, size, title, onClose, children }
       title={<span className="drawer-title">{title(data)}</span>}
     >
       {query.error && <ObjectError error={query.error} onRetry={() => void query.refetch()} />}
-      {data && children(data)}
+      {data && <Fragment key={name}>{children(data)}</Fragment>}
     </Drawer>
   )
 }

@@ -1,6 +1,9 @@
 import { Button } from '@mantine/core'
+import type { RefObject } from 'react'
+import { useLayoutEffect, useRef, useState } from 'react'
 import type { Problem } from '../../api/problem'
 import { ErrorPanel } from '../page/ErrorPanel'
+import { showField } from './ChangeForm'
 import { ConflictQuestion, type FieldTexts } from './ConflictQuestion'
 import { EffectQuestion } from './EffectQuestion'
 import type { Draft } from './useDraft'
@@ -8,18 +11,37 @@ import type { Draft } from './useDraft'
 interface Props {
   /** Label of the submit button. */
   submitLabel: string
+  /** The change can't be undone. */
+  danger?: boolean
   busy: boolean
   disabled?: boolean
   problem: Problem | undefined
-  /** Fields that show their own errors. */
-  fields?: readonly string[]
   /** The entries of the form, which the cancel button discards. */
-  draft?: Pick<Draft<object>, 'restored' | 'forget' | 'restart' | 'conflicts' | 'takeTheirs' | 'effect'>
+  draft?: Pick<Draft<object>, 'resume' | 'forget' | 'conflicts' | 'takeTheirs' | 'effect'>
   /** Describes fields in the question about conflicts. */
   texts?: FieldTexts
   onCancel: () => void
   /** Label of the cancel button. */
   cancelLabel?: string
+}
+
+/** Moves the focus to the first field with an error. Returns whether the fields show all that a problem says. */
+function useErrorsAtFields(problem: Problem | undefined, inForm: RefObject<HTMLElement | null>): boolean {
+  const [shown, setShown] = useState<Problem>()
+
+  useLayoutEffect(() => {
+    const form = inForm.current?.closest('form')
+    const messages = Object.values(problem?.fields ?? {})
+    if (!form || messages.length === 0) return
+
+    const texts = [...form.querySelectorAll('.mantine-InputWrapper-error, .form-error')].map((one) => one.textContent)
+    if (messages.every((message) => texts.includes(message))) setShown(problem)
+
+    const field = form.querySelector<HTMLElement>('[aria-invalid=true]')
+    if (field) showField(field)
+  }, [problem, inForm])
+
+  return shown === problem
 }
 
 /** The foot of a form, with errors that no field shows, and the buttons. */
@@ -28,16 +50,15 @@ export function FormFoot({
   busy,
   disabled,
   problem,
-  fields = [],
+  danger,
   draft,
   texts,
   onCancel,
   cancelLabel = 'Cancel',
 }: Props) {
-  const shownByFields =
-    problem !== undefined &&
-    Object.keys(problem.fields).length > 0 &&
-    Object.keys(problem.fields).every((f) => fields.includes(f))
+  const buttons = useRef<HTMLDivElement>(null)
+  const shownByFields = useErrorsAtFields(problem, buttons)
+
   return (
     <>
       {problem && !shownByFields && <ErrorPanel problem={problem} />}
@@ -45,12 +66,12 @@ export function FormFoot({
         <ConflictQuestion conflicts={draft.conflicts} texts={texts} onTakeTheirs={draft.takeTheirs} />
       )}
       {draft?.effect && <EffectQuestion effect={draft.effect} busy={busy} />}
-      <div className="dialog-buttons">
-        {draft?.restored && (
+      <div className="dialog-buttons" ref={buttons}>
+        {draft?.resume && (
           <p className="form-restored" role="status">
-            Unsaved entries restored.
-            <Button variant="subtle" onClick={draft.restart}>
-              Start over
+            You left unsaved entries.
+            <Button variant="subtle" onClick={draft.resume}>
+              Take them back
             </Button>
           </p>
         )}
@@ -61,9 +82,14 @@ export function FormFoot({
             onCancel()
           }}
         >
-          {cancelLabel}
+          {problem?.awaitsApproval ? 'Close' : cancelLabel}
         </Button>
-        <Button type="submit" loading={busy} disabled={disabled || Boolean(draft?.conflicts.length || draft?.effect)}>
+        <Button
+          type="submit"
+          color={danger ? 'danger' : undefined}
+          loading={busy}
+          disabled={disabled || Boolean(draft?.conflicts.length || draft?.effect)}
+        >
           {submitLabel}
         </Button>
       </div>

@@ -1,5 +1,6 @@
 import { useState } from 'react'
 import { asProblem } from '../../api/problem'
+import { Postponed } from '../change/useSend'
 
 export const keepBackupsHeader = 'Bcm-Keep-Backups'
 
@@ -17,9 +18,6 @@ export interface Effect {
   label: string
 }
 
-/** Says that nothing was saved, because the form asks about an effect first. */
-export class Unconfirmed extends Error {}
-
 /** Tracks the effects about which a form has asked. Sending the same values again confirms them. */
 export function useConfirmations(values: object) {
   const [asked, setAsked] = useState<{ values: object; effects: Effect[] }>()
@@ -34,7 +32,7 @@ export function useConfirmations(values: object) {
       if (!label) throw thrown
 
       setAsked({ values, effects: [...effects, { field, text: text[0]!.toLowerCase() + text.slice(1), label }] })
-      throw new Unconfirmed()
+      throw new Postponed()
     }
   }
 

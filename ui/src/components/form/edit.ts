@@ -1,5 +1,5 @@
-import { requestId } from '../../api/client'
 import { asProblem } from '../../api/problem'
+import { Postponed } from '../change/useSend'
 import { keepBackupsHeader } from './confirmations'
 import { merge, type Selectors } from './merge'
 
@@ -24,7 +24,7 @@ export interface Edit<T, O, R> {
 }
 
 /** Says that nothing was saved, because somebody else has changed the same fields. */
-export class EditConflict<T> extends Error {
+export class EditConflict<T> extends Postponed {
   readonly theirs: T
   readonly merged: T
   readonly paths: string[]
@@ -49,7 +49,6 @@ export async function saveEdit<T extends object, O, R>(
   base: T,
   mine: T,
   edit: Edit<T, O, R>,
-  requestKey: string,
   mayDelete = false,
 ): Promise<R> {
   for (let attempt = 1; ; attempt++) {
@@ -59,7 +58,7 @@ export async function saveEdit<T extends object, O, R>(
     const { merged, conflicts } = merge({ base, mine, theirs }, edit.selectors)
     if (conflicts.length > 0) throw new EditConflict(theirs, merged, conflicts)
 
-    const headers = { ...headersFor(current, requestKey), [keepBackupsHeader]: String(!mayDelete) }
+    const headers = { ...conditionFor(current), [keepBackupsHeader]: String(!mayDelete) }
     try {
       return await edit.write({ current, before: theirs, after: merged, headers })
     } catch (thrown) {
@@ -68,12 +67,10 @@ export async function saveEdit<T extends object, O, R>(
   }
 }
 
-/** Each version of an object gets an idempotency key of its own, since the request for it differs. */
-function headersFor(object: unknown, requestKey: string): Record<string, string> {
-  if (object === null) return { 'Bcm-Request-Id': requestId(), 'If-None-Match': '*' }
+/** Returns the header that makes the manager refuse a change if the object is no longer as it was read. */
+function conditionFor(object: unknown): Record<string, string> {
+  if (object === null) return { 'If-None-Match': '*' }
 
   const { index } = object as { index?: number }
-  if (!index) return { 'Bcm-Request-Id': requestId() } // settings have no version
-
-  return { 'Bcm-Request-Id': `${requestKey}-${index}`, 'If-Match': `"${index}"` }
+  return index ? { 'If-Match': `"${index}"` } : {} // settings have no version
 }

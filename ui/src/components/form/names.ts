@@ -1,14 +1,18 @@
-import { useQuery } from '@tanstack/react-query'
+import { queryOptions, useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { allPages } from '../../api/list'
+import { type PageRequest } from '../../api/patch'
+import { keys, type Noun, objectQuery } from '../../api/queries'
 import { useRight } from '../../api/session'
+import { type Page } from '../../api/types'
 import type { Choice } from '../list/FilterBar'
 import { clusterOrigin } from '../sesam/origin'
 
-/** Maximum number of options to load. Users find the others with the search field. */
-const maxOptions = 200
+/** The largest page of the API. Only tasks and clients may be more. */
+const query = { sort: 'name', limit: 1000 }
 
-const query = { sort: 'name', limit: maxOptions }
+/** For the filters of lists, whose search field finds the others. */
+const firstOptions = { limit: 200 }
 
 /** Forms offer only objects of the cluster, since it can't use those of SEP sesam servers. */
 const clusterObjectsQuery = { ...query, origin: [clusterOrigin] }
@@ -21,9 +25,23 @@ function choices(items: { name: string }[] | undefined): Choice[] {
   return [...new Set(items?.map(({ name }) => name))].map((name) => ({ value: name, label: name }))
 }
 
-/** Returns the tasks. */
+/** Returns the query for all objects of a choice. Events don't repeat it, because there may be thousands. */
+function choiceQuery<T>(noun: Noun, read: (page: PageRequest & { sort: string }) => Promise<Page<T>>) {
+  return queryOptions({
+    queryKey: [noun, 'all'],
+    queryFn: () => allPages((page) => read({ ...page, sort: 'name' })),
+  })
+}
+
+/** The query for all tasks, also those of SEP sesam servers. */
+export const allTasks = choiceQuery('tasks', (query) => unwrap(api.GET('/v1/tasks', { params: { query } })))
+
+/** The same for clients. */
+export const allClients = choiceQuery('clients', (query) => unwrap(api.GET('/v1/clients', { params: { query } })))
+
+/** Returns the first tasks. */
 export function useTasks(scope: Scope = 'all') {
-  const filter = scope === 'all' ? query : clusterObjectsQuery
+  const filter = { ...(scope === 'all' ? query : clusterObjectsQuery), ...firstOptions }
   return useQuery({
     queryKey: keys.top('tasks', filter),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query: filter } })),
@@ -36,9 +54,9 @@ export function useTaskNames(scope: Scope = 'cluster'): Choice[] {
   return choices(useTasks(scope).data?.items)
 }
 
-/** Returns the clients. */
+/** Returns the first clients. */
 export function useClients(scope: Scope) {
-  const filter = scope === 'all' ? query : clusterObjectsQuery
+  const filter = { ...(scope === 'all' ? query : clusterObjectsQuery), ...firstOptions }
   return useQuery({
     queryKey: keys.top('clients', filter),
     queryFn: () => unwrap(api.GET('/v1/clients', { params: { query: filter } })),
@@ -130,24 +148,29 @@ export function useStorageNames(): Choice[] {
   return choices(useStorages().data?.items)
 }
 
-/** Returns the names of the cluster's users. Set enabled only if the user may read them. */
-export function useUserNames(enabled: boolean): Choice[] {
+/** Returns the names of the cluster's users. */
+export function useUserNames(): Choice[] {
   const users = useQuery({
     queryKey: keys.top('users', clusterObjectsQuery),
     queryFn: () => unwrap(api.GET('/v1/users', { params: { query: clusterObjectsQuery } })),
     staleTime: 60_000,
-    enabled,
   })
   return choices(users.data?.items)
 }
 
-/** Returns the names of the cluster's groups. Set enabled only if the user may read them. */
-export function useGroupNames(enabled: boolean): Choice[] {
+/** Returns the names of the cluster's groups. */
+export function useGroupNames(): Choice[] {
   const groups = useQuery({
     queryKey: keys.top('groups', clusterObjectsQuery),
     queryFn: () => unwrap(api.GET('/v1/groups', { params: { query: clusterObjectsQuery } })),
     staleTime: 60_000,
-    enabled,
   })
   return choices(groups.data?.items)
+}
+
+/** Returns the query for a client, by its name or ID. */
+export function clientQuery(ref: string) {
+  return objectQuery('clients', ref, (client) =>
+    unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+  )
 }

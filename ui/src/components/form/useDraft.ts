@@ -14,14 +14,14 @@ export interface FieldConflict {
   theirs: unknown
 }
 
-/** The typed values of a form. They survive closing, reloading and a new login until they are saved or discarded. */
+/** The typed values of a form. After closing, reloading or a new login, the form offers to take them back. */
 export interface Draft<T extends object> extends ReturnType<typeof useConfirmations> {
   values: T
   /** The values that the form began with. */
   before: T
   set: (change: Partial<T>) => void
-  /** Whether entries from an earlier visit were restored. */
-  restored: boolean
+  /** Takes back the unsaved entries of an earlier visit; absent if there are none. */
+  resume: (() => void) | undefined
   /** Removes the stored entries after they were saved or discarded. */
   forget: () => void
   /** Removes the stored entries and resets the form to its initial values. */
@@ -29,7 +29,7 @@ export interface Draft<T extends object> extends ReturnType<typeof useConfirmati
   /** Begins again with other values, for forms that stay open after they were saved. */
   reset: (values: T) => void
   /** Saves the changes to an existing object. If it finds conflicts, it throws, and the next call overwrites them. */
-  save: <O, R>(requestKey: string, edit: Edit<T, O, R>) => Promise<R>
+  save: <O, R>(edit: Edit<T, O, R>) => Promise<R>
   conflicts: FieldConflict[]
   /** Resolves all conflicts by taking the server's values. */
   takeTheirs: () => void
@@ -40,6 +40,8 @@ export interface Draft<T extends object> extends ReturnType<typeof useConfirmati
  * is named by what it changes, such as "tasks/new". Only changed fields are stored, so
  * changes that others make to the rest in the meantime are not reverted. Their old values
  * are stored too, to notice conflicts. Secrets are never stored.
+ *
+ * Stored entries come back only on request. Otherwise, the next edit would also save an abandoned right.
  */
 export function useDraft<T extends object>(
   form: string,
@@ -48,15 +50,23 @@ export function useDraft<T extends object>(
 ): Draft<T> {
   const key = `${storageKeyPrefix}${useMe().user.name}/${form}`
   const [latest, setLatest] = useState<T>(first)
-  const [found] = useState(() => read(key, latest, secrets))
-  const [before, setBefore] = useState<T>({ ...latest, ...found.before })
-  const [values, setValues] = useState<T>({ ...latest, ...found.values })
-  const [restored, setRestored] = useState(Object.keys(found.values).length > 0)
+  const [earlier, setEarlier] = useState(() => read(key, latest, secrets))
+  const [before, setBefore] = useState<T>(latest)
+  const [values, setValues] = useState<T>(latest)
   const [conflictPaths, setConflictPaths] = useState<string[]>([])
   const confirmations = useConfirmations(values)
 
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the secrets of a form never change
-  useEffect(() => write(key, changes(before, values, secrets)), [key, before, values])
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only the user's entries cause a write
+  useEffect(() => {
+    const typed = changes(before, values, secrets)
+    write(key, isEmpty(typed) ? earlier : typed)
+  }, [key, before, values])
+
+  const resume = () => {
+    setBefore({ ...before, ...earlier.before })
+    setValues({ ...values, ...earlier.values })
+    setEarlier(emptyDraft)
+  }
 
   const forget = () => write(key, emptyDraft)
 
@@ -65,7 +75,7 @@ export function useDraft<T extends object>(
     setBefore(stored)
     setValues(typed)
     setConflictPaths(paths)
-    setRestored(false)
+    setEarlier(emptyDraft)
   }
 
   const reset = (stored: T) => {
@@ -73,10 +83,10 @@ export function useDraft<T extends object>(
     rebase(stored, stored, [])
   }
 
-  const save: Draft<T>['save'] = async (requestKey, edit) => {
+  const save: Draft<T>['save'] = async (edit) => {
     try {
       const mayDelete = confirmations.isConfirmed(keepBackupsHeader)
-      return await confirmations.asking(() => saveEdit(before, values, edit, requestKey, mayDelete))
+      return await confirmations.asking(() => saveEdit(before, values, edit, mayDelete))
     } catch (thrown) {
       if (thrown instanceof EditConflict) rebase(thrown.theirs, thrown.merged, thrown.paths)
       throw thrown
@@ -96,7 +106,7 @@ export function useDraft<T extends object>(
     values,
     before,
     set: (change) => setValues((was) => ({ ...was, ...change })),
-    restored,
+    resume: isEmpty(earlier) ? undefined : resume,
     forget,
     restart: () => reset(latest),
     reset,
@@ -120,6 +130,8 @@ interface Stored<T> {
 
 const emptyDraft = { before: {}, values: {} }
 
+const isEmpty = ({ values }: Stored<object>) => Object.keys(values).length === 0
+
 function pickFields<T>({ before, values }: Stored<T>, names: (keyof T)[]): Stored<T> {
   const only = (all: Partial<T>) => Object.fromEntries(names.map((name) => [name, all[name]])) as Partial<T>
 
@@ -138,7 +150,7 @@ function changes<T extends object>(before: T, values: T, secrets: readonly (keyo
 
 function write(key: string, stored: Stored<object>) {
   try {
-    if (Object.keys(stored.values).length === 0) sessionStorage.removeItem(key)
+    if (isEmpty(stored)) sessionStorage.removeItem(key)
     else sessionStorage.setItem(key, JSON.stringify(stored))
   } catch {
     // The storage is full or turned off. The form works without it.

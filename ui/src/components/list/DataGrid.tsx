@@ -13,6 +13,7 @@ import { GridHead, nextSort, SortSelect } from './GridHead'
 import { GridRow } from './GridRow'
 import { useGridKeys } from './gridKeys'
 import { useAllRows } from './useAllRows'
+import type { Selection } from './useSelection'
 import './grid.css'
 
 interface Props<T extends { id: string }> {
@@ -27,9 +28,8 @@ interface Props<T extends { id: string }> {
   csvRows?: (rows: T[]) => Promise<object[]>
   sort: string
   onSort: (sort: string) => void
-  /** Ids of the selected rows, for lists with bulk actions. */
-  selected?: ReadonlySet<string>
-  onSelect?: (selected: ReadonlySet<string>) => void
+  /** For lists with bulk actions. */
+  selection?: Pick<Selection<T>, 'ids' | 'select'>
   /** Whether a row is read-only and therefore can't be selected. */
   isReadOnly?: (row: T) => boolean
   onOpen: (row: T) => void
@@ -52,7 +52,8 @@ const noSelection: ReadonlySet<string> = new Set()
  * during loading, the scroll position would jump.
  */
 export function DataGrid<T extends { id: string }>(props: Props<T>) {
-  const { list, noun, sort, selected = noSelection, onSelect } = props
+  const { list, noun, sort } = props
+  const { ids: selected = noSelection, select: onSelect } = props.selection ?? {}
   const id = useId()
   const scroller = useRef<HTMLDivElement>(null)
   const selectable = onSelect !== undefined

@@ -1,5 +1,6 @@
 import { Button, Menu, TextInput } from '@mantine/core'
 import { type ReactNode, useEffect, useRef, useState } from 'react'
+import { hasText } from '../../api/list'
 import { count } from '../../text/format'
 import { IconChevron, IconSearch } from '../icons'
 import { searchFieldId } from '../page/shortcuts'
@@ -39,10 +40,10 @@ export function FilterBar({ hint, text, onText, filtered, onClear, children }: B
     setTyped(text)
   }, [text])
   useEffect(() => {
-    if (typed === reported.current) return
+    if (typed.trim() === reported.current) return
     const timer = setTimeout(() => {
-      reported.current = typed
-      callback.current(typed)
+      reported.current = typed.trim()
+      callback.current(typed.trim())
     }, typingPause)
     return () => clearTimeout(timer)
   }, [typed])
@@ -84,6 +85,9 @@ interface FilterProps {
   onChange: (values: string[]) => void
 }
 
+/** A menu with more values gets a search field. */
+const maxUnsearched = 15
+
 /** A menu of values. Rows match if they have any of the selected ones. */
 export function Filter({ name, choices, values, onChange }: FilterProps) {
   const unlistedChoices: Choice[] = values
@@ -91,8 +95,11 @@ export function Filter({ name, choices, values, onChange }: FilterProps) {
     .map((value) => ({ value, label: value }))
   const shown = [...choices, ...unlistedChoices]
   const singleLabel = values.length === 1 ? shown.find((c) => c.value === values[0])?.label : undefined
+  const [typed, setTyped] = useState('')
+  const found = shown.filter(({ label }) => hasText(typed.trim(), label))
+
   return (
-    <Menu closeOnItemClick={false}>
+    <Menu closeOnItemClick={false} onClose={() => setTyped('')}>
       <Menu.Target>
         <Button
           variant="default"
@@ -104,9 +111,17 @@ export function Filter({ name, choices, values, onChange }: FilterProps) {
         </Button>
       </Menu.Target>
       <Menu.Dropdown aria-label={name}>
-        {shown.length === 0 && <p className="filter-none">No options</p>}
+        {shown.length > maxUnsearched && (
+          <Menu.Search
+            aria-label={`Search in ${name}`}
+            placeholder="Search"
+            value={typed}
+            onChange={(e) => setTyped(e.currentTarget.value)}
+          />
+        )}
+        {found.length === 0 && <p className="filter-none">No options</p>}
         <Menu.CheckboxGroup value={values} onChange={onChange}>
-          {shown.map((choice) => (
+          {found.map((choice) => (
             <Menu.CheckboxItem
               key={choice.value}
               value={choice.value}

@@ -1,15 +1,16 @@
 import { type ButtonProps, Checkbox, Select } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useDisabledReason } from '../../api/session'
 import type { MoveChoice, MovePlan } from '../../api/types'
 import { capitalise, plural } from '../../text/format'
+import { useSend } from '../change/useSend'
 import { Modal } from '../dialog/Dialog'
+import { ChangeForm } from '../form/ChangeForm'
 import { Fold } from '../form/Fold'
 import { FormFoot } from '../form/FormFoot'
-import { useSend } from '../form/useSend'
 import { Action } from '../page/Action'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { notifySuccess } from '../page/notify'
@@ -58,7 +59,6 @@ export function MoveDialog({ opened, ...props }: Props & { opened: boolean }) {
 }
 
 function Form({ from, client, to: suggested = '', onClose }: Props) {
-  const queries = useQueryClient()
   const [target, setTarget] = useState({ to: suggested, pools: {} })
   const { to } = target
   const [chosen, setChosen] = useState<MoveChoice[]>([])
@@ -66,23 +66,25 @@ function Form({ from, client, to: suggested = '', onClose }: Props) {
   const choices = chosen.length > 0 ? chosen.map(({ name }) => name) : undefined
   const body = { ...(client ? { client: `${from}/${client}` } : { from }), ...target, choices }
   // unwrap throws if the move needs an approval, so the result is always a plan.
-  const post = (dry_run: boolean, headers = {}) =>
-    unwrap(api.POST('/v1/moves', { body: { ...body, dry_run }, headers })) as Promise<MovePlan>
-  const preview = useQuery({ queryKey: ['move-plan', body], queryFn: () => post(true), enabled: to !== '', gcTime: 0 })
+  const post = (dry_run: boolean) => unwrap(api.POST('/v1/moves', { body: { ...body, dry_run } })) as Promise<MovePlan>
+  const preview = useQuery({
+    queryKey: ['move-plan', body],
+    queryFn: () => post(true),
+    enabled: to !== '',
+    staleTime: 'static',
+    gcTime: 0,
+  })
   const moving = preview.isSuccess ? movable(preview.data).length : 0
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const plan = await post(false, { 'Bcm-Request-Id': requestKey })
+  const submit = () =>
+    send(async () => {
+      const plan = await post(false)
       notifySuccess(`Moving ${plural(movable(plan).length, 'client')} to ${to}.`)
       onClose()
-      void queries.invalidateQueries({ predicate: ({ queryKey }) => queryKey[0] !== 'move-plan' })
     })
-  }
 
   return (
-    <form className="dialog form" onSubmit={submit} noValidate>
+    <ChangeForm name="move" className="dialog form" onSubmit={submit}>
       <p>
         {to === from
           ? `${from} gets back the clients and tasks that it has lost.`
@@ -110,12 +112,11 @@ function Form({ from, client, to: suggested = '', onClose }: Props) {
       <FormFoot
         submitLabel={moving > 0 ? `Move ${plural(moving, 'client')}` : 'Move'}
         busy={busy}
-        disabled={moving === 0 || problem?.status === 202}
+        disabled={moving === 0 || problem?.awaitsApproval}
         problem={problem}
         onCancel={onClose}
-        cancelLabel={problem?.status === 202 ? 'Close' : 'Cancel'}
       />
-    </form>
+    </ChangeForm>
   )
 }
 

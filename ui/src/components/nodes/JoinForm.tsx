@@ -1,13 +1,14 @@
-import { Checkbox, NumberInput, Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
+import { Checkbox, Select, TextInput } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
+import { useSend } from '../change/useSend'
+import { ChangeForm } from '../form/ChangeForm'
+import { CheckedInput } from '../form/CheckedInput'
+import { wholeNumber } from '../form/checks'
 import { FormFoot } from '../form/FormFoot'
 import { useDraft } from '../form/useDraft'
-import { useSend } from '../form/useSend'
 import { newObject } from '../page/search'
 import { JoinCommand } from './JoinCommand'
 import { roleName, roles } from './roles'
@@ -20,7 +21,7 @@ const tokenLifetimes = [
   { value: '24h', label: '24 hours' },
 ]
 
-const emptyDraft = { name: '', node: '', disk: '', chosen: ['backup-manager'], ttl: '1h', uses: 1 }
+const emptyDraft = { name: '', node: '', disk: '', chosen: ['backup-manager'], ttl: '1h', uses: '1' }
 
 /** Returns the selected roles after a change. The manager role can't be combined with others. */
 export function rolesAfter(chosen: string[], role: string, on: boolean): string[] {
@@ -30,15 +31,14 @@ export function rolesAfter(chosen: string[], role: string, on: boolean): string[
 
 /** Creates a join token and shows the command that adds a node with it. */
 export function JoinForm({ onClose }: { onClose: () => void }) {
-  const queries = useQueryClient()
   const form = useDraft('join-tokens/new', emptyDraft)
-  const { name, node, disk, chosen, ttl, uses } = form.values
+  const { name, node, disk, chosen, ttl } = form.values
+  const uses = Number(form.values.uses)
   const isStorage = chosen.includes('backup-storage')
   const [token, setToken] = useState<MadeJoinToken>()
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const created = await unwrap(
         api.POST('/v1/join-tokens', {
           body: {
@@ -49,14 +49,11 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
             ...(uses === 1 && node.trim() && { node: node.trim() }),
             ...(isStorage && disk.trim() && { disk: disk.trim() }),
           },
-          headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
-      await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
       form.forget()
       setToken(created)
     })
-  }
   if (token) {
     const note =
       'It installs bcm if needed. Anyone who has this line can join nodes with these roles ' +
@@ -77,7 +74,7 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
     )
   }
   return (
-    <form className="dialog form" onSubmit={submit}>
+    <ChangeForm name="join" className="dialog form" onSubmit={submit}>
       <p>
         You get a line to paste on the new machine. To back up a machine,{' '}
         <Link to="/clients" search={{ machine: newObject }}>
@@ -128,14 +125,13 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
           onChange={(value) => form.set({ ttl: value ?? ttl })}
           error={problem?.fields.ttl}
         />
-        <NumberInput
+        <CheckedInput
           label="Number of nodes"
-          min={1}
-          max={1000}
-          value={uses}
-          onChange={(value) => form.set({ uses: Number(value) || 1 })}
+          inputMode="numeric"
+          value={form.values.uses}
+          check={wholeNumber(1, 1000)}
+          onChange={(uses) => form.set({ uses })}
           error={problem?.fields.uses}
-          hideControls
         />
       </div>
       <TextInput
@@ -151,10 +147,9 @@ export function JoinForm({ onClose }: { onClose: () => void }) {
         busy={busy}
         disabled={chosen.length === 0}
         problem={problem}
-        fields={['roles', 'disk', 'node', 'ttl', 'uses', 'name']}
         draft={form}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

@@ -1,7 +1,5 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { OldCopies as Old } from '../../api/types'
 import { bytes, dateTime } from '../../text/format'
@@ -18,7 +16,6 @@ export function oldCopiesText(old: Omit<Old, 'count'>): string {
 
 /** Lists data that has moved away and still takes space: of one repository, or all on a storage. */
 export function OldCopies({ all = [], repository }: { all?: Old[]; repository?: string }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('data:write')
   const [storage, setStorage] = useState('')
   const storagesKeepingCopies = new Set(all.filter((old) => old.state === 'kept').map((old) => old.storage))
@@ -26,7 +23,6 @@ export function OldCopies({ all = [], repository }: { all?: Old[]; repository?: 
   const reclaim = async () => {
     await unwrap(api.POST('/v1/nodes/{node}/reclaim', { params: { path: { node: storage } }, body: { repository } }))
     notifySuccess(`${storage} will free the space.`)
-    await queries.invalidateQueries({ queryKey: keys.all(repository ? 'repositories' : 'nodes') })
   }
 
   if (all.length === 0) return null

@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { lacksRight } from '../../api/session'
+import { lacksRight } from '../../api/rights'
 
 interface Props {
   title: string

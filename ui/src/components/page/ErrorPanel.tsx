@@ -1,10 +1,19 @@
 import { Button } from '@mantine/core'
 import { asProblem, type Problem } from '../../api/problem'
+import { lacksRight } from '../../api/rights'
 import { IconError } from '../icons'
 import { Empty } from './Empty'
 
 /** An error message, with a retry button if onRetry is set. */
 export function ErrorPanel({ problem, onRetry }: { problem: Problem; onRetry?: () => void }) {
+  if (lacksRight(problem.message)) return <p className="cell-muted">{problem.message}</p>
+  if (problem.awaitsApproval)
+    return (
+      <p className="drawer-note" role="status">
+        {problem.message}
+      </p>
+    )
+
   return (
     <div className="error-panel" role="alert">
       <IconError size={18} aria-hidden="true" />

@@ -1,9 +1,10 @@
 import { Button, Select, TextInput } from '@mantine/core'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { useDisabledReason } from '../../api/session'
 import { exactTime, zone, zoneName } from '../../text/format'
-import { useSend } from '../form/useSend'
+import { useSend } from '../change/useSend'
+import { ChangeForm } from '../form/ChangeForm'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { CoverageBar } from './CoverageBar'
 import { fieldValue, type Span } from './coverage'
@@ -32,17 +33,15 @@ export function DatabaseRestore({ backup, client, reader, spans }: Props) {
   const node = form.node || (nodes.find(({ home, disabled }) => home && !disabled)?.value ?? '')
   const until = time.at === undefined ? undefined : new Date(time.at).toISOString()
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (key) => {
-      const request = { body: { ...form, node, until }, headers: { 'Bcm-Request-Id': `${key}-${job.slice(0, 8)}` } }
-      const started = api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, ...request })
+  const submit = () =>
+    send(async () => {
+      const body = { node, until, target: form.target.trim(), tablespaces: form.tablespaces.trim() }
+      const started = api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body })
       setJob((await unwrap(started)).id)
     })
-  }
 
   return (
-    <form onSubmit={submit} className="dialog form">
+    <ChangeForm name="database-restore" onSubmit={submit} className="dialog form">
       <CoverageBar spans={spans} value={time.at} onChange={(at) => setTime({ text: fieldValue(at), at })} />
       <TextInput
         label="Restore to"
@@ -78,7 +77,7 @@ export function DatabaseRestore({ backup, client, reader, spans }: Props) {
           Restore
         </Button>
       </div>
-    </form>
+    </ChangeForm>
   )
 }
 

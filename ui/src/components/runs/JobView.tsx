@@ -1,18 +1,19 @@
 import { Link } from '@tanstack/react-router'
-import { type ReactNode, useState } from 'react'
+import { type ReactNode } from 'react'
 import { useDisabledReason } from '../../api/session'
 import type { DrillReport, Job } from '../../api/types'
-import { bytes, count, dateTime } from '../../text/format'
+import { bytes, capitalise, count, dateTime } from '../../text/format'
 import { useNow } from '../hooks'
 import { Action } from '../page/Action'
 import { Ago } from '../page/Ago'
 import { Code, Details } from '../page/Details'
-import { notifyError, notifySuccess } from '../page/notify'
+import { notifySuccess } from '../page/notify'
 import { Progress } from '../status/Meter'
 import { StateBadge } from '../status/StateBadge'
 import { lookOf, runStates } from '../status/states'
 import { AllWarnings } from './AllWarnings'
 import {
+  cancelJob,
   changesOf,
   changeVerb,
   describePaths,
@@ -20,7 +21,6 @@ import {
   kindText,
   outcome,
   skippedFiles,
-  useCancelJob,
 } from './jobs'
 import { partsText } from './readers'
 import { fraction, isActive, progressText, runDuration, waitText } from './run'
@@ -31,17 +31,13 @@ const cancelRights: Record<string, string> = { restore: 'backups:restore', verif
 export function JobBadge({ job }: { job: Job }) {
   if (job.dry_run && job.status === 'succeeded')
     return <StateBadge look={{ ...runStates.succeeded, word: 'Dry run', tone: 'grey' }} title="Nothing was written." />
-  if (skippedFiles(job) > 0) {
-    const word = job.stats.files === 0 ? 'Skipped' : 'Partial'
-    return <StateBadge look={{ ...runStates.warning, word }} title={outcome(job)} />
-  }
+  if (skippedFiles(job) > 0)
+    return <StateBadge look={{ ...runStates.warning, word: capitalise(job.result!) }} title={outcome(job)} />
   return <StateBadge look={lookOf(runStates, job.status)} title={job.error || undefined} />
 }
 
 /** Shows the progress of a job with a cancel button, or its result. */
 export function JobState({ job }: { job: Job }) {
-  const cancel = useCancelJob()
-  const [cancelRequested, setAsked] = useState(false)
   const disabledReason = useDisabledReason(cancelRights[job.kind] ?? 'data:write')
   if (!isActive(job.status)) {
     return (
@@ -58,15 +54,9 @@ export function JobState({ job }: { job: Job }) {
       </div>
     )
   }
-  const stop = () => {
-    setAsked(true)
-    cancel(job).then(
-      () => notifySuccess(`Cancelling: ${kindText(job)}.`),
-      (thrown: unknown) => {
-        setAsked(false)
-        notifyError('Could not cancel the job', thrown)
-      },
-    )
+  const stop = async () => {
+    await cancelJob(job.id)
+    notifySuccess(`Cancelling: ${kindText(job)}.`)
   }
   return (
     <div className="job">
@@ -78,8 +68,8 @@ export function JobState({ job }: { job: Job }) {
           {job.division && ` (${partsText(job.division)})`}
         </span>
         <Action
-          onClick={stop}
-          disabledReason={job.cancelling || cancelRequested ? 'Already being cancelled.' : disabledReason}
+          send={stop}
+          disabledReason={disabledReason ?? (job.cancelling ? 'Already being cancelled.' : undefined)}
         >
           Cancel
         </Action>

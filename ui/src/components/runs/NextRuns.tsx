@@ -4,6 +4,7 @@ import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { ScheduleInput, Slots } from '../../api/types'
+import { durationText } from '../../text/durations'
 import { plural, relativeTime, zone, zoneName } from '../../text/format'
 import { useNow } from '../hooks'
 import { ErrorPanel } from '../page/ErrorPanel'
@@ -67,7 +68,10 @@ function SlotList({ slots }: { slots: UseQueryResult<Slots> }) {
   const rows = slots.data.items.map((slot) => ({ ...slot, ...runTimes(slot) }))
   return (
     <>
-      <p className="cell-muted">Your time zone: {zoneName(zone)}</p>
+      <p className="cell-muted">
+        Your time zone: {zoneName(zone)}.{' '}
+        {slots.data.jitter && `Each task starts up to ${durationText(slots.data.jitter)} after these times.`}
+      </p>
       <ol className="slots" aria-label="Next runs">
         {rows.map((slot) => (
           <li key={slot.at}>

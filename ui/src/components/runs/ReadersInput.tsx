@@ -1,4 +1,5 @@
-import { TextInput } from '@mantine/core'
+import { CheckedInput } from '../form/CheckedInput'
+import { readersProblem } from './readers'
 
 interface Props {
   description: string
@@ -10,15 +11,14 @@ interface Props {
 /** The field for the number of readers of a task, a restore or a verification. */
 export function ReadersInput({ description, value, onChange, error }: Props) {
   return (
-    <TextInput
+    <CheckedInput
       label="Readers"
       description={`${description} A number, or “auto”.`}
       placeholder="1"
       value={value}
-      onChange={(e) => onChange(e.currentTarget.value)}
+      check={readersProblem}
+      onChange={onChange}
       error={error}
-      spellCheck={false}
-      autoComplete="off"
       autoCapitalize="none"
     />
   )

@@ -4,7 +4,7 @@ import { api, unwrap } from '../../api/client'
 import { useDisabledReason } from '../../api/session'
 import type { Job } from '../../api/types'
 import { dateTime } from '../../text/format'
-import { useSend } from '../form/useSend'
+import { useSend } from '../change/useSend'
 import { Action } from '../page/Action'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { JobBadge, JobState } from './JobView'
@@ -21,10 +21,9 @@ export function UndoRestore({ restore }: { restore: Job }) {
   if (!restore.undo_until) return restore.undo_obstacle && <CannotUndo reason={restore.undo_obstacle} />
 
   const start = (body: { dry_run?: boolean; no_undo?: boolean }) =>
-    void send(async (key) => {
-      const headers = { 'Bcm-Request-Id': `${key}-${id.slice(0, 8)}` }
+    void send(async () => {
       const params = { path: { job: restore.id } }
-      setId((await unwrap(api.POST('/v1/restores/{job}/undo', { params, body, headers }))).id)
+      setId((await unwrap(api.POST('/v1/restores/{job}/undo', { params, body }))).id)
     })
 
   return (

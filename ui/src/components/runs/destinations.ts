@@ -1,18 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
-import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
-import { useBackupManagers } from '../form/names'
+import { clientQuery, useBackupManagers } from '../form/names'
 
 /**
  * Returns the nodes that can write files of a backup. The default (home) is the client's agent,
  * or else the node that ran the backup.
  */
 export function useDestinations(client: string, node: string | undefined) {
-  const clientAgent = useQuery({
-    queryKey: keys.one('clients', client),
-    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
-    enabled: client !== '',
-  }).data?.node
+  const clientAgent = useQuery(clientQuery(client)).data?.node
   const defaultNode = clientAgent || node
   const managers = (useBackupManagers().data?.items ?? []).map(({ name, status }) => ({
     value: name,

@@ -1,4 +1,4 @@
-import { queryOptions, useQuery, useQueryClient } from '@tanstack/react-query'
+import { queryOptions, useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Job } from '../../api/types'
@@ -28,13 +28,8 @@ export function useJob(noun: JobNoun, id: string) {
   return useQuery(jobQuery(noun, id))
 }
 
-/** Returns a function that cancels a job. */
-export function useCancelJob() {
-  const queries = useQueryClient()
-  return async (job: Job) => {
-    await unwrap(api.POST('/v1/jobs/{job}/cancel', { params: { path: { job: job.id } } }))
-    await queries.invalidateQueries({ queryKey: keys.all(nounOf(job.kind)) })
-  }
+export function cancelJob(job: string) {
+  return unwrap(api.POST('/v1/jobs/{job}/cancel', { params: { path: { job } } }))
 }
 
 const kinds: Record<string, string> = {
@@ -67,8 +62,8 @@ export function destinationText(job: Pick<Job, 'origin' | 'target' | 'disk'>): s
 }
 
 /** Returns how many files a finished restore has left out, because different ones exist. */
-export function skippedFiles({ kind, dry_run, status, stats }: Job): number {
-  return kind === 'restore' && !dry_run && status === 'succeeded' ? (stats.skipped ?? 0) : 0
+export function skippedFiles({ result, stats }: Job): number {
+  return result === 'skipped' || result === 'partial' ? (stats.skipped ?? 0) : 0
 }
 
 /** Summarises the result of a job. */

@@ -1,5 +1,6 @@
 import type { DivisionSummary, Readers } from '../../api/types'
 import { count, plural } from '../../text/format'
+import { optional, wholeNumber } from '../form/checks'
 
 const maxReaders = 64
 
@@ -16,7 +17,7 @@ export function readersOf(text: string): Readers {
 /** Returns a message if the text of the field is not a number of readers. */
 export function readersProblem(text: string): string | undefined {
   const readers = readersOf(text)
-  if (readers === 'auto' || (Number.isInteger(readers) && readers >= 1 && readers <= maxReaders)) return undefined
+  if (readers === 'auto' || !optional(wholeNumber(1, maxReaders))(text)) return undefined
 
   return `Enter a number from 1 to ${maxReaders}, or auto`
 }

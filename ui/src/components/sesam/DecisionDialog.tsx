@@ -1,14 +1,14 @@
 import { NativeSelect } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
 import type { Schemas } from '../../api/types'
 import { capitalise, plural } from '../../text/format'
+import { useSend } from '../change/useSend'
 import { Modal } from '../dialog/Dialog'
+import { ChangeForm } from '../form/ChangeForm'
 import { FormFoot } from '../form/FormFoot'
-import { useSend } from '../form/useSend'
 import { ErrorPanel } from '../page/ErrorPanel'
 import { notifySuccess } from '../page/notify'
 import { AccessChanges } from './AccessChanges'
@@ -46,7 +46,6 @@ export function DecisionDialog({ decision, ...props }: Props) {
 
 function Form({ decision, onClose, onDone }: Props & { decision: Decision }) {
   const { kind, verb, scopes } = decision
-  const queries = useQueryClient()
   const { busy, problem, send } = useSend()
   const [chosen, setChosen] = useState(0)
   const { names, origins } = scopes[chosen]!
@@ -61,27 +60,23 @@ function Form({ decision, onClose, onDone }: Props & { decision: Decision }) {
     gcTime: 0,
   })
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const body = { ...request, digest: preview.data?.digest }
       try {
-        await unwrap(api.POST('/v1/sync/conflicts/resolve', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+        await unwrap(api.POST('/v1/sync/conflicts/resolve', { body }))
       } catch (thrown) {
         if (asProblem(thrown).status === 412) await preview.refetch()
         throw thrown
       }
 
-      for (const noun of ['sync', 'users', 'groups'] as const)
-        void queries.invalidateQueries({ queryKey: keys.all(noun) })
       notifySuccess(`Decision about ${subject} saved.`)
       onDone?.()
       onClose()
     })
-  }
 
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="decision" className="dialog" onSubmit={submit}>
       <p>
         <b>{capitalise(subject)}.</b> {effect}
       </p>
@@ -101,7 +96,7 @@ function Form({ decision, onClose, onDone }: Props & { decision: Decision }) {
         problem={problem}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }
 

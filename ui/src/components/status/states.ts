@@ -31,10 +31,14 @@ export const nodeStates = {
   online: state('Online', 'green', 'circle'),
 } satisfies Record<string, StateLook>
 
-/** Returns the state of a node. An online node may be shown as disputed or draining. */
-export function nodeLook({ status, mode, disputed }: Pick<Node, 'status' | 'mode' | 'disputed'>): StateLook {
+type NodeState = Pick<Node, 'status' | 'mode' | 'disputed' | 'removable'>
+
+/** Returns the state of a node. An online node may be shown as disputed or draining, and its removable disk as away. */
+export function nodeLook({ status, mode, disputed, removable }: NodeState): StateLook {
   if (status !== 'online') return lookOf(nodeStates, status)
   if (disputed) return nodeStates.disputed
+  if (removable?.state === 'away') return state('Away', 'grey', 'hollow')
+  if (removable?.state === 'unusable') return state('Unusable', 'red', 'square')
   return mode === 'draining' ? nodeStates.draining : nodeStates.online
 }
 
@@ -98,7 +102,9 @@ export const copyStates = {
   damaged: state('Damaged', 'red', 'square'),
   gone: state('Storage removed', 'red', 'square'),
   offline: state('Offline', 'red', 'square'),
-  partly: state('Partly offline', 'amber', 'diamond'),
+  lost: state('Backups lost', 'red', 'square'),
+  few_copies: state('Too few copies', 'amber', 'diamond'),
+  partly_offline: state('Partly offline', 'amber', 'diamond'),
   ahead: state('Ahead of the primary', 'amber', 'diamond'),
   behind: state('Behind', 'amber', 'diamond'),
   empty: state('Empty', 'amber', 'diamond'),

@@ -4,8 +4,8 @@ import { useNavigate } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { logout, useMe, useRight } from '../../api/session'
+import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { notifyError } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { Factors } from './Factors'
 import '../auth/login.css'
@@ -50,16 +50,12 @@ function Sessions() {
   const me = useMe().user.name
   const mayEndAll = useRight('users:write')
   const query = { limit: 1000 }
-  const { data, refetch } = useQuery({
+  const { data } = useQuery({
     queryKey: keys.top('sessions', query),
     queryFn: () => unwrap(api.GET('/v1/sessions', { params: { query } })),
     refetchInterval: 30_000,
   })
-  const end = (session: string) =>
-    unwrap(api.DELETE('/v1/sessions/{session}', { params: { path: { session } } })).then(
-      () => refetch(),
-      (thrown) => notifyError('Could not end the session', thrown),
-    )
+  const end = (session: string) => unwrap(api.DELETE('/v1/sessions/{session}', { params: { path: { session } } }))
 
   return (
     <section className="card card-pad dialog" aria-label="Sessions">
@@ -67,16 +63,16 @@ function Sessions() {
       {data?.items.map((session) => (
         <div key={session.id} className="account-row">
           <span>
-            {session.user}{' '}
+            {session.user} {session.current && <b>(this session) </b>}
             <span className="cell-muted">
               {methods[session.method]}
               {session.from && ` from ${session.from}`}, used <Ago at={session.seen_at} />
             </span>
           </span>
           {(mayEndAll || session.user === me) && (
-            <Button variant="subtle" color="danger" size="compact-xs" onClick={() => void end(session.id)}>
-              End
-            </Button>
+            <Action variant="subtle" color="danger" size="compact-xs" send={() => end(session.id)}>
+              {session.current ? 'Log out' : 'End'}
+            </Action>
           )}
         </div>
       ))}

@@ -1,9 +1,10 @@
 import { TextInput } from '@mantine/core'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import type { Schemas } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { Code } from '../../components/page/Details'
 import { createPasskey } from '../auth/passkey'
 
@@ -18,16 +19,14 @@ export function AddFactor({ offer, onAdded, onCancel }: Props) {
   const [name, setName] = useState('')
   const [code, setCode] = useState('')
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async () => {
+  const submit = () =>
+    send(async () => {
       const proof = offer.passkey ? { passkey: await createPasskey(offer.passkey) } : { code }
       onAdded(await unwrap(api.POST('/v1/me/factors', { body: { ticket: offer.ticket, name: name.trim(), ...proof } })))
     })
-  }
 
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="add-factor" className="dialog" onSubmit={submit}>
       <TextInput
         label="Name of the device"
         placeholder="Optional"
@@ -51,7 +50,7 @@ export function AddFactor({ offer, onAdded, onCancel }: Props) {
           />
         </>
       )}
-      <FormFoot submitLabel="Add" busy={busy} problem={problem} fields={['code']} onCancel={onCancel} />
-    </form>
+      <FormFoot submitLabel="Add" busy={busy} problem={problem} onCancel={onCancel} />
+    </ChangeForm>
   )
 }

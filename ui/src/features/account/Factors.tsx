@@ -3,9 +3,9 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import type { Schemas } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
-import { useSend } from '../../components/form/useSend'
 import { Ago } from '../../components/page/Ago'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { SecretOnce } from '../../components/page/Secret'
@@ -22,6 +22,7 @@ export function Factors({ onReady }: { onReady?: () => void }) {
   const [offer, setOffer] = useState<Schemas['FactorOffer']>()
   const [codes, setCodes] = useState<string[]>()
   const [removing, setRemoving] = useState<Schemas['Factor']>()
+  const [renewing, setRenewing] = useState(false)
   const { problem, send } = useSend()
 
   const begin = (type: string) =>
@@ -37,7 +38,6 @@ export function Factors({ onReady }: { onReady?: () => void }) {
   }
   const remove = async () => {
     await unwrap(api.DELETE('/v1/me/factors/{factor}', { params: { path: { factor: removing!.id } } }))
-    await queries.invalidateQueries({ queryKey: factorsKey })
   }
 
   return (
@@ -70,11 +70,8 @@ export function Factors({ onReady }: { onReady?: () => void }) {
           Add passkey
         </Button>
         {data && data.total > 0 && (
-          <Button
-            variant="default"
-            onClick={() => void send(async () => show(await unwrap(api.POST('/v1/me/recovery-codes'))))}
-          >
-            New recovery codes
+          <Button variant="default" onClick={() => setRenewing(true)}>
+            New recovery codes…
           </Button>
         )}
       </div>
@@ -89,6 +86,15 @@ export function Factors({ onReady }: { onReady?: () => void }) {
           onClose={hideCodes}
         />
       </Modal>
+      <ConfirmTyped
+        opened={renewing}
+        onClose={() => setRenewing(false)}
+        title="Replace your recovery codes?"
+        confirmLabel="Replace codes"
+        onConfirm={async () => show(await unwrap(api.POST('/v1/me/recovery-codes')))}
+      >
+        <p>The codes that you have saved stop working.</p>
+      </ConfirmTyped>
       <ConfirmTyped
         opened={removing !== undefined}
         onClose={() => setRemoving(undefined)}

@@ -1,7 +1,6 @@
 import { Button, Checkbox, Radio } from '@mantine/core'
 import { useQueries, useQuery } from '@tanstack/react-query'
 import { useRef, useState } from 'react'
-import { requestId } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -47,9 +46,9 @@ function Recovery({ onClose }: { onClose: () => void }) {
   // The list stays as the user has seen it, also when new backups arrive.
   const attacked = useQuery({
     queryKey: keys.attacked,
-    queryFn: () => attackedBackups(),
+    queryFn: attackedBackups,
     gcTime: 0,
-    staleTime: Infinity,
+    staleTime: 'static',
   })
   const [leftOut, setLeftOut] = useState<string[]>([])
   const [exact, setExact] = useState(false)
@@ -77,7 +76,7 @@ function Recovery({ onClose }: { onClose: () => void }) {
   }
 
   const start = (backups: Backup[], next: Stage) => {
-    const options = { dryRun: next === 'preview', requestKey: requestId() }
+    const options = { dryRun: next === 'preview' }
     goTo(next)
     currentRun.current = options
 

@@ -1,13 +1,11 @@
 import { TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Alert } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { zone, zoneName } from '../../text/format'
 
@@ -27,29 +25,24 @@ export function SilenceDialog({ alert, opened, onClose }: Props) {
 }
 
 function Body({ alert, onClose }: Omit<Props, 'opened'>) {
-  const queries = useQueryClient()
   const form = useDraft(`alerts/${alert.id}/silence`, { until: '', reason: '' })
   const { until, reason } = form.values
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const body = { reason, ...(until && { until: new Date(until).toISOString() }) }
+  const submit = () =>
+    send(async () => {
+      const body = { reason: reason.trim(), ...(until && { until: new Date(until).toISOString() }) }
       await unwrap(
         api.PUT('/v1/alerts/{alert}/silence', {
           params: { path: { alert: alert.id } },
           body,
-          headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
-      await queries.invalidateQueries({ queryKey: keys.all('alerts') })
       notifySuccess('The alert is silenced.')
       form.forget()
       onClose()
     })
-  }
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="silence" className="dialog" onSubmit={submit}>
       <p>{alert.harm}</p>
       <TextInput
         type="datetime-local"
@@ -67,14 +60,7 @@ function Body({ alert, onClose }: Omit<Props, 'opened'>) {
         onChange={(e) => form.set({ reason: e.currentTarget.value })}
         error={problem?.fields.reason}
       />
-      <FormFoot
-        submitLabel="Silence"
-        busy={busy}
-        problem={problem}
-        fields={['until', 'reason']}
-        draft={form}
-        onCancel={onClose}
-      />
-    </form>
+      <FormFoot submitLabel="Silence" busy={busy} problem={problem} draft={form} onCancel={onClose} />
+    </ChangeForm>
   )
 }

@@ -1,25 +1,17 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useAlerts, useDisabledReason } from '../../api/session'
 import type { Alert } from '../../api/types'
 import { alertKind } from '../../components/alerts/alerts'
 import { Action } from '../../components/page/Action'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { dateTime } from '../../text/format'
 
 /** Says who has silenced an alert, and offers to end that. */
 export function ActiveSilence({ id, silence }: { id: string; silence: NonNullable<Alert['silence']> }) {
-  const queries = useQueryClient()
   const disabledReason = useDisabledReason('backups:run')
   const end = async () => {
-    try {
-      await unwrap(api.DELETE('/v1/alerts/{alert}/silence', { params: { path: { alert: id } } }))
-      await queries.invalidateQueries({ queryKey: keys.all('alerts') })
-      notifySuccess('Notifications about this alert are sent again.')
-    } catch (thrown) {
-      notifyError('The silence was not ended', thrown)
-    }
+    await unwrap(api.DELETE('/v1/alerts/{alert}/silence', { params: { path: { alert: id } } }))
+    notifySuccess('Notifications about this alert are sent again.')
   }
   const { by, until, reason } = silence
   return (
@@ -28,7 +20,7 @@ export function ActiveSilence({ id, silence }: { id: string; silence: NonNullabl
         Silenced by {by} {until ? `until ${dateTime(until)}` : 'until the problem is solved'}
         {reason && `: ${reason}`}
       </p>
-      <Action onClick={() => void end()} disabledReason={disabledReason}>
+      <Action send={end} disabledReason={disabledReason}>
         End silence
       </Action>
     </>

@@ -1,14 +1,13 @@
 import { api, unwrap } from '../../api/client'
+import { allPages } from '../../api/list'
 import { asProblem } from '../../api/problem'
 import type { Backup, Job } from '../../api/types'
 import { isActive } from '../../components/runs/run'
 
 /** Returns the newest backup of each task whose files look encrypted. */
-export async function attackedBackups(next?: string): Promise<Backup[]> {
-  const query = { encrypted: ['true' as const], sort: 'client', limit: 200, next }
-  const page = await unwrap(api.GET('/v1/backups', { params: { query } }))
-
-  return page.next ? [...page.items, ...(await attackedBackups(page.next))] : page.items
+export function attackedBackups(): Promise<Backup[]> {
+  const filter = { encrypted: ['true' as const], sort: 'client' }
+  return allPages((page) => unwrap(api.GET('/v1/backups', { params: { query: { ...filter, ...page } } })))
 }
 
 /** One restore of a recovery. */
@@ -42,7 +41,6 @@ export interface Attempt {
 
 export interface RecoveryOptions {
   dryRun: boolean
-  requestKey: string
 }
 
 export function hasPassed(job?: Job): boolean {
@@ -62,21 +60,20 @@ async function awaitEnd(id: string): Promise<Job> {
 /** Starts the restores of a queue, each after the one before has succeeded. It reports a failure, and never throws. */
 export async function recover(
   queue: Step[],
-  { dryRun, requestKey }: RecoveryOptions,
+  { dryRun }: RecoveryOptions,
   report: (attacked: string, started: Attempt) => void,
 ) {
   let before: string | undefined
 
   for (const { attacked, backup, encrypted_in, exact } of queue) {
     const body = { origin: true, exact, encrypted_in, dry_run: dryRun, overwrite: exact ? undefined : 'if-encrypted' }
-    const headers = { 'Bcm-Request-Id': `${requestKey}-${backup}-${encrypted_in ?? ''}` }
 
     try {
       if (before && !hasPassed(await awaitEnd(before))) {
         return report(attacked, { jobs: [], refusal: 'The restore before it must succeed first.' })
       }
 
-      const request = { params: { path: { backup } }, body, headers }
+      const request = { params: { path: { backup } }, body }
       before = (await unwrap(api.POST('/v1/backups/{backup}/restore', request))).id
       report(attacked, { jobs: [before] })
     } catch (thrown) {

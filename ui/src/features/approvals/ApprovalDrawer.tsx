@@ -3,7 +3,6 @@ import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
-import { useMe } from '../../api/session'
 import type { Approval } from '../../api/types'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
@@ -48,34 +47,30 @@ export function ApprovalDrawer({ approval, onClose, onDecide }: Props) {
   )
 }
 
-/** Returns why a user can't grant a request, or undefined if the user can. */
-export function grantDisabledReason(approval: Pick<Approval, 'by' | 'status'>, me: string): string | undefined {
-  if (approval.status !== 'pending') return 'This request is no longer pending.'
-  return approval.by === `user:${me}` ? 'You requested this change. Another user must grant it.' : undefined
+/** Returns the manager's reason why the user can't decide on a request, as a sentence. */
+function obstacleText(obstacle: string | undefined): string | undefined {
+  return obstacle && `${capitalise(obstacle)}.`
 }
 
 function Body({ approval, onDecide }: { approval: Approval } & Pick<Props, 'onDecide'>) {
-  const me = useMe().user.name
-  const notPendingReason = approval.status === 'pending' ? undefined : 'This request is no longer pending.'
   return (
     <div className="drawer">
-      {approval.status === 'pending' && (
+      {approval.status === 'pending' && !approval.cannot_deny && (
         <div className="drawer-actions">
           <Action
             color="danger"
             variant="filled"
             onClick={() => onDecide('grant', approval)}
-            disabledReason={grantDisabledReason(approval, me)}
+            disabledReason={obstacleText(approval.cannot_grant)}
           >
             Grant…
           </Action>
-          <Action onClick={() => onDecide('deny', approval)} disabledReason={notPendingReason}>
-            Deny…
-          </Action>
+          <Action onClick={() => onDecide('deny', approval)}>Deny…</Action>
         </div>
       )}
       <p className="drawer-reason">{capitalise(approvalReason(approval))}.</p>
       <Effects approval={approval} />
+      {approval.cannot_grant && <p className="cell-muted">You can’t grant it: {approval.cannot_grant}.</p>}
       <Details rows={facts(approval)} />
     </div>
   )

@@ -6,6 +6,7 @@ import type { Approval } from '../../api/types'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { useSelection } from '../../components/list/useSelection'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
@@ -29,26 +30,25 @@ const listing: Listing<Approval, Params> = {
   mayMoveRow: (a, b) => a.status !== b.status,
 }
 
-const noIds: ReadonlySet<string> = new Set()
-
 /** Lists changes that need a second person to grant them. */
 export function ApprovalsPage() {
   const [search, setSearch] = useSearchState(approvalSearch)
   const { q, status, sort } = search
   const params = useMemo(() => ({ q: q || undefined, status, sort }), [q, status, sort])
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(noIds)
+  const selection = useSelection('approvals', list)
   const [verb, setVerb] = useState<Verb>('grant')
   const [deciding, setDeciding] = useState<Approval[]>([])
   const liveText = useLiveText()
   const filtered = q !== '' || status.length > 0
   const clear = () => setSearch({ q: '', status: [] })
-  const chosen = list.rows.filter((approval) => selected.has(approval.id) && approval.status === 'pending')
+  const pending = selection.rows.filter(({ status }) => status === 'pending')
+  const grantable = pending.filter(({ cannot_grant }) => !cannot_grant)
+  const deniable = pending.filter(({ cannot_deny }) => !cannot_deny)
   const decide = (what: Verb, which: Approval[]) => {
     setVerb(what)
     setDeciding(which)
   }
-  const disabledReason = chosen.length > 0 ? undefined : 'None of the selected requests is pending.'
 
   return (
     <Page title="Approvals" note={`Changes that need a second person · ${liveText}`} fullHeight>
@@ -75,8 +75,7 @@ export function ApprovalsPage() {
           nameOf={subject}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           onOpen={(approval) => setSearch({ approval: approval.id }, { push: true })}
           openedId={search.approval || undefined}
           filtered={filtered}
@@ -87,13 +86,14 @@ export function ApprovalsPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noIds)}>
-          <BulkAction onClick={() => decide('grant', chosen)} disabledReason={disabledReason}>
+        <BulkBar selection={selection}>
+          <BulkAction onClick={() => decide('grant', grantable)} only={grantable}>
             Grant
           </BulkAction>
-          <BulkAction danger onClick={() => decide('deny', chosen)} disabledReason={disabledReason}>
+          <BulkAction danger onClick={() => decide('deny', deniable)} only={deniable}>
             Deny
           </BulkAction>
+          {deniable.length === 0 && <span>Nothing that you can decide</span>}
         </BulkBar>
       </div>
       <ApprovalDrawer
@@ -101,12 +101,7 @@ export function ApprovalsPage() {
         onClose={() => setSearch({ approval: '' }, { push: true })}
         onDecide={(what, approval) => decide(what, [approval])}
       />
-      <DecideDialog
-        verb={verb}
-        approvals={deciding}
-        onClose={() => setDeciding([])}
-        onDone={(failed) => setSelected(new Set(failed))}
-      />
+      <DecideDialog verb={verb} approvals={deciding} onClose={() => setDeciding([])} onDone={selection.select} />
     </Page>
   )
 }

@@ -1,12 +1,11 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Approval, Schemas } from '../../api/types'
+import { sendEach } from '../../components/change/sendEach'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { notifyDeletions, runForEach } from '../../components/page/notify'
+import { notifyDeletions } from '../../components/page/notify'
 import { approvalReason } from '../../text/deletions'
 import { plural } from '../../text/format'
-import { actorName } from './columns'
+import { actorName, subject } from './columns'
 import { Effects } from './Effects'
 
 export type Verb = 'grant' | 'deny'
@@ -24,12 +23,11 @@ const decisionLabels = { grant: { title: 'Grant', past: 'granted' }, deny: { tit
 
 /** Grants or denies approval requests. Granting makes the changes immediately. */
 export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
-  const queries = useQueryClient()
   const { title, past } = decisionLabels[verb]
   const confirm = async () => {
     const deletes: Schemas['Deletion'][] = []
-    const failed = await runForEach(
-      approvals.map((approval) => approval.id),
+    const failed = await sendEach(
+      approvals.map((approval) => ({ id: approval.id, name: subject(approval) })),
       (n) => `${plural(n, 'request')} ${past}.`,
       async (approval) => {
         const params = { params: { path: { approval } } }
@@ -42,7 +40,6 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
       },
     )
     notifyDeletions(deletes)
-    await queries.invalidateQueries({ queryKey: keys.all('approvals') })
     onDone(failed)
   }
   return (
@@ -56,7 +53,7 @@ export function DecideDialog({ verb, approvals, onClose, onDone }: Props) {
       <ul>
         {approvals.map((approval) => (
           <li key={approval.id}>
-            {actorName(approval.by)}: {approvalReason(approval)}
+            <b>{subject(approval)}</b>, by {actorName(approval.by)}: {approvalReason(approval)}
             {verb === 'grant' && <Effects approval={approval} />}
           </li>
         ))}

@@ -1,13 +1,16 @@
+import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
-import { asProblem, type Problem } from '../../api/problem'
+import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Event } from '../../api/types'
-import { actionName } from '../../components/access/actionNames'
+import { actionNames, eventName } from '../../components/access/actionNames'
+import { actor } from '../../components/access/EventList'
+import { useSend } from '../../components/change/useSend'
 import { Drawer } from '../../components/dialog/Dialog'
 import { useUserNames } from '../../components/form/names'
 import { IconCheck, IconX } from '../../components/icons'
@@ -22,7 +25,7 @@ import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { dayRange } from '../../text/days'
-import { capitalise, count, dateTime } from '../../text/format'
+import { capitalise, count, dateTime, plural } from '../../text/format'
 import { auditColumns, EventCard, objectText, ResultBadge, resultLook, resultWord } from './columns'
 import { auditSearch, kinds, results } from './search'
 
@@ -43,7 +46,7 @@ const listing: Listing<Event, Params> = {
   noun: 'events',
   fetch: (query) => unwrap(api.GET('/v1/events', { params: { query } })),
   matches: (e, p) =>
-    matchesFilter(p.by, e.by) &&
+    matchesFilter(p.by, e.by, e.actor) &&
     matchesFilter(p.kind, e.object.kind) &&
     matchesFilter(p.action, e.action) &&
     matchesFilter(p.result, e.result) &&
@@ -51,6 +54,12 @@ const listing: Listing<Event, Params> = {
     hasText(p.q, e.actor, e.action, e.object.name, e.object.id, e.detail),
   mayMoveRow: () => false,
 }
+
+const actions = Object.entries(actionNames)
+  .map(([value, label]) => ({ value, label }))
+  .sort((a, b) => a.label.localeCompare(b.label))
+
+const minActionSearch = 3
 
 const emptyFilters = { q: '', by: [], kind: [], action: [], result: [], object: [], from: '', to: '' }
 
@@ -67,7 +76,7 @@ export function AuditPage() {
   )
   const list = useList(listing, params)
   const liveText = useLiveText() + routineNote
-  const users = useUserNames(useDisabledReason('users:read') === undefined)
+  const users = useUserNames()
   return (
     <Page title="Audit trail" note={`Who did what, and when · ${liveText}`} actions={<Verify />} fullHeight>
       <div className="card card-fills">
@@ -84,14 +93,12 @@ export function AuditPage() {
             choices={users.map(({ value, label }) => ({ value: `user:${value}`, label }))}
             onChange={(values) => setSearch({ by: values })}
           />
-          {action.length > 0 && (
-            <Filter
-              name="Action"
-              values={action}
-              choices={action.map((value) => ({ value, label: actionName(value) }))}
-              onChange={(values) => setSearch({ action: values })}
-            />
-          )}
+          <Filter
+            name="Action"
+            values={action}
+            choices={actions}
+            onChange={(values) => setSearch({ action: values })}
+          />
           <Filter
             name="Object type"
             values={kind}
@@ -109,12 +116,13 @@ export function AuditPage() {
           )}
           <DayFilter from={from} to={to} onChange={(days) => setSearch(days)} />
         </FilterBar>
+        <NamedActions text={q} onChoose={(values) => setSearch({ q: '', action: values })} />
         <DataGrid
           noun="event"
           list={list}
           columns={auditColumns}
           card={(event) => <EventCard event={event} />}
-          nameOf={(event) => actionName(event.action)}
+          nameOf={(event) => eventName(event)}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
           onOpen={(event) => setSearch({ event: event.id }, { push: true })}
@@ -133,23 +141,33 @@ export function AuditPage() {
   )
 }
 
+/** Offers the actions whose shown name has the text. The manager's search knows only names such as task.remove. */
+function NamedActions({ text, onChoose }: { text: string; onChoose: (actions: string[]) => void }) {
+  const typed = text.trim().toLowerCase()
+  const named = actions.filter(({ label }) => label.toLowerCase().includes(typed))
+  if (typed.length < minActionSearch || named.length === 0) return null
+
+  const more = named.length > 1 ? ` and ${plural(named.length - 1, 'similar action')}` : ''
+  return (
+    <p className="list-hint" role="status">
+      The list may lack actions with this name.{' '}
+      <Button variant="default" size="compact-xs" onClick={() => onChoose(named.map(({ value }) => value))}>
+        Show “{named[0]!.label}”{more}
+      </Button>
+    </p>
+  )
+}
+
 /** Checks that no entry of the audit trail was changed or removed. */
 function Verify() {
   const cannotReadEvents = useDisabledReason('events:read')
   const [answer, setAnswer] = useState<{ intact: boolean; events: number; broken: string | null }>()
-  const [problem, setProblem] = useState<Problem>()
-  const [busy, setBusy] = useState(false)
-  const verify = async () => {
-    setBusy(true)
-    setProblem(undefined)
-    try {
+  const { busy, problem, send } = useSend()
+  const verify = () =>
+    send(async () => {
+      setAnswer(undefined)
       setAnswer(await unwrap(api.GET('/v1/events/verify')))
-    } catch (thrown) {
-      setProblem(asProblem(thrown))
-    } finally {
-      setBusy(false)
-    }
-  }
+    })
   return (
     <>
       {problem && <ErrorPanel problem={problem} />}
@@ -200,7 +218,7 @@ function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
         <span className="drawer-title">
           {event && (
             <>
-              {actionName(event.action)} <ResultBadge event={event} />
+              {eventName(event)} <ResultBadge event={event} />
             </>
           )}
         </span>
@@ -210,7 +228,9 @@ function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
       {event && (
         <div className="drawer">
           <div className="drawer-actions">
-            <Action onClick={() => onFilter({ by: [event.by] })}>Events by this actor</Action>
+            <Action onClick={() => onFilter({ by: [event.actor.startsWith('user:') ? event.actor : event.by] })}>
+              Events by this actor
+            </Action>
             {event.object.id !== '' && (
               <Action onClick={() => onFilter({ object: [event.object.id] })}>Events for this object</Action>
             )}
@@ -222,7 +242,7 @@ function EventDrawer({ event: id, onClose, onFilter }: DrawerProps) {
           <Details
             rows={[
               ['Time', dateTime(event.created_at)],
-              ['Actor', event.actor],
+              ['Actor', actor(event.actor)],
               ...callerRows(event),
               ['Action', <code key="action">{event.action}</code>],
               ['Object', `${objectText(event)}${event.object.kind ? ` (${event.object.kind})` : ''}`],

@@ -1,5 +1,5 @@
 import type { Event } from '../../api/types'
-import { actionName } from '../../components/access/actionNames'
+import { eventName } from '../../components/access/actionNames'
 import { actor } from '../../components/access/EventList'
 import type { Column } from '../../components/list/column'
 import { StateBadge } from '../../components/status/StateBadge'
@@ -42,10 +42,10 @@ export const auditColumns: Column<Event>[] = [
     essential: true,
     width: 'minmax(170px, 1.2fr)',
     sort: 'action',
-    cell: (event) => <b>{actionName(event.action)}</b>,
+    cell: (event) => <b>{eventName(event)}</b>,
   },
   { id: 'object', title: 'Object', width: 'minmax(150px, 1.3fr)', cell: (event) => objectText(event) },
-  { id: 'result', title: 'Result', width: '124px', cell: (event) => <ResultBadge event={event} /> },
+  { id: 'result', title: 'Result', essential: true, width: '124px', cell: (event) => <ResultBadge event={event} /> },
   {
     id: 'detail',
     title: 'Details',
@@ -63,7 +63,7 @@ export function EventCard({ event }: { event: Event }) {
   return (
     <>
       <span className="card-name">
-        {actionName(event.action)}: {objectText(event)}
+        {eventName(event)}: {objectText(event)}
       </span>
       <span>
         <ResultBadge event={event} />

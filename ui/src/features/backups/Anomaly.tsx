@@ -1,12 +1,10 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { pageOf } from '../../components/alerts/alerts'
 import { TargetLink } from '../../components/alerts/TargetLink'
 import { Action } from '../../components/page/Action'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { isRemote } from '../../components/sesam/origin'
 import { plural } from '../../text/format'
 
@@ -20,20 +18,14 @@ function suspicionText({ screening }: Backup): string {
 
 /** Warns about a backup that is suspicious or lacks something, and lets the user accept it. */
 export function Anomaly({ backup }: { backup: Backup }) {
-  const queries = useQueryClient()
   const disabledReason = useDisabledReason('data:write')
   const omissions = backup.omissions ?? []
   const escapes = backup.escapes ?? []
   const isOpen = backup.anomaly || omissions.some(({ accepted }) => !accepted)
   if (backup.status === 'deleted' || (!isOpen && omissions.length + escapes.length === 0)) return null
-  const accept = () => {
-    unwrap(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } })).then(
-      async () => {
-        await queries.invalidateQueries({ queryKey: keys.all('backups') })
-        notifySuccess('Backup accepted. Later backups are compared with it.')
-      },
-      (thrown: unknown) => notifyError('Could not accept the backup', thrown),
-    )
+  const accept = async () => {
+    await unwrap(api.POST('/v1/backups/{backup}/accept', { params: { path: { backup: backup.id } } }))
+    notifySuccess('Backup accepted. Later backups are compared with it.')
   }
   const lacking = omissions.map(({ path, entries, kind }) => {
     const what = entries ? `${plural(entries, 'item')} of ${path}` : path
@@ -69,7 +61,7 @@ export function Anomaly({ backup }: { backup: Backup }) {
               Restore from the last good backup
             </TargetLink>
           )}
-          <Action onClick={accept} disabledReason={disabledReason}>
+          <Action send={accept} disabledReason={disabledReason}>
             Accept backup
           </Action>
         </div>

@@ -1,9 +1,10 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
+import { lacksRight } from '../../api/rights'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
@@ -12,7 +13,7 @@ import { machineText } from '../../components/nodes/machine'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { PendingPage } from '../../components/page/PendingPage'
 import { ConditionNote, RunBadge } from '../../components/runs/BackupView'
@@ -102,24 +103,14 @@ function BackupDetails({ backup }: { backup: Backup }) {
 function RunAgain({ backup }: { backup: Backup }) {
   const navigate = useNavigate()
   const cannotRun = useDisabledReason('backups:run')
-  const [rerunning, setRerunning] = useState(false)
-  const queries = useQueryClient()
   const rerun = async () => {
-    setRerunning(true)
-    try {
-      const next = await unwrap(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup: backup.id } } }))
-      await queries.invalidateQueries({ queryKey: keys.all('backups') })
-      notifySuccess('New backup started.')
-      await navigate({ to: '/backups/$id', params: { id: next.id } })
-    } catch (thrown) {
-      notifyError('Could not run the backup again', thrown)
-    } finally {
-      setRerunning(false)
-    }
+    const next = await unwrap(api.POST('/v1/backups/{backup}/rerun', { params: { path: { backup: backup.id } } }))
+    notifySuccess('New backup started.')
+    await navigate({ to: '/backups/$id', params: { id: next.id } })
   }
   if (!repeatable(backup.status)) return null
   return (
-    <Action onClick={() => void rerun()} loading={rerunning} disabledReason={cannotRun}>
+    <Action send={rerun} disabledReason={cannotRun}>
       Run again
     </Action>
   )
@@ -156,11 +147,11 @@ function Actions({ backup }: { backup: Backup }) {
           )}
           <Action
             onClick={() => void navigate({ to: '/backups/$id/browse', params: { id: backup.id } })}
-            disabledReason={noDataReason}
+            disabledReason={lacksRight(cannotRestore) ? cannotRestore : noDataReason}
           >
             Browse files
           </Action>
-          <Action variant="filled" onClick={() => setOpen('restore')} disabledReason={noDataReason ?? cannotRestore}>
+          <Action variant="filled" onClick={() => setOpen('restore')} disabledReason={cannotRestore ?? noDataReason}>
             Restore
           </Action>
         </>
@@ -271,7 +262,7 @@ function facts(backup: Backup): [string, ReactNode][] {
     [
       'Task',
       backup.task ? (
-        <Link key="task" to="/tasks" search={{ task: backup.task }} className="plain-link">
+        <Link key="task" to="/tasks" search={{ task: backup.task_id ?? backup.task }} className="plain-link">
           {backup.task}
         </Link>
       ) : (
@@ -280,7 +271,12 @@ function facts(backup: Backup): [string, ReactNode][] {
     ],
     [
       'Client',
-      <Link key="client" to="/clients/$client" params={{ client: backup.client }} className="plain-link">
+      <Link
+        key="client"
+        to="/clients/$client"
+        params={{ client: backup.client_id ?? backup.client }}
+        className="plain-link"
+      >
         {backup.client}
       </Link>,
     ],
@@ -340,19 +336,16 @@ function NodeLink({ name }: { name: string }) {
 }
 
 function History({ backup }: { backup: Backup }) {
-  const cannotReadEvents = useDisabledReason('events:read')
   const query = { object: [backup.id], sort: '-created_at', limit: 50 }
   const events = useQuery({
     queryKey: keys.top('events', query),
     queryFn: () => unwrap(api.GET('/v1/events', { params: { query } })),
-    enabled: cannotReadEvents === undefined,
   })
   return (
     <section className="card card-pad">
       <div className="card-head">
         <h2>Recent events</h2>
       </div>
-      {cannotReadEvents !== undefined && <p className="cell-muted">{cannotReadEvents}</p>}
       {events.error && <ErrorPanel problem={asProblem(events.error)} onRetry={() => void events.refetch()} />}
       {events.data && <EventList events={events.data.items} loading={events.isPending} />}
     </section>

@@ -13,6 +13,7 @@ import { DayFilter } from '../../components/list/DayFilter'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilter, useLabelsOf } from '../../components/list/labels'
 import { useRoutineFilter } from '../../components/list/routine'
+import { useSelection } from '../../components/list/useSelection'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -23,12 +24,12 @@ import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
 import { isRemote } from '../../components/sesam/origin'
 import { conditionWord, lookOf, runStates } from '../../components/status/states'
 import { dayRange } from '../../text/days'
-import { capitalise, count, plural } from '../../text/format'
+import { capitalise, count } from '../../text/format'
 import { BinActions } from './Bin'
 import { BackupCard, backupColumns } from './columns'
 import { CancelDialog, DeleteDialog } from './dialogs'
 import { RunDialog } from './RunDialog'
-import { toRepeat, useRunAgain } from './runAgain'
+import { runAgain, toRepeat } from './runAgain'
 import { backupSearch, conditions, statuses } from './search'
 import './backups.css'
 
@@ -37,6 +38,7 @@ interface Params {
   status?: string[]
   condition?: string[]
   bin?: string[]
+  pinned?: string[]
   client?: string[]
   task?: string[]
   node?: string[]
@@ -55,8 +57,9 @@ const listing: Listing<Backup, Params> = {
     matchesFilter(p.status, backup.status) &&
     matchesFilter(p.condition, backup.condition ?? '', ...(backup.flags ?? [])) &&
     matchesFilter(p.bin, String(Boolean(backup.bin_until))) &&
-    matchesFilter(p.client, backup.client) &&
-    matchesFilter(p.task, backup.task) &&
+    matchesFilter(p.pinned, String(backup.pinned)) &&
+    matchesFilter(p.client, backup.client, backup.client_id ?? '') &&
+    matchesFilter(p.task, backup.task, backup.task_id ?? '') &&
     matchesFilter(p.node, backup.node) &&
     matchesFilter(p.origin, backup.origin) &&
     hasText(p.q, backup.id, backup.task, backup.client, backup.node),
@@ -66,6 +69,11 @@ const listing: Listing<Backup, Params> = {
   pollInterval: (rows) => (rows.some((backup) => isRemote(backup) && isActive(backup.status)) ? 5000 : false),
 }
 
+const pinChoices = [
+  { value: 'true', label: 'Pinned' },
+  { value: 'false', label: 'Not pinned' },
+]
+
 const inBin = { value: 'bin', label: 'In the bin' }
 
 /** The bin is a filter of its own in the API, so choosing it replaces the statuses, and the reverse. */
@@ -74,16 +82,14 @@ function statusSearch(values: string[], wasBin: boolean) {
   return { status: statuses.filter((s) => values.includes(s)), bin: [] }
 }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Lists all backups. */
 export function BackupsPage() {
   const [search, setSearch] = useSearchState(backupSearch)
-  const { q, status, condition, bin, client, task, node, origin, from, to, sort } = search
+  const { q, status, condition, bin, pinned, client, task, node, origin, from, to, sort } = search
   const label = useLabelsOf(search)
   const filtered =
     q + from + to !== '' ||
-    [status, condition, bin, client, task, node, origin, label].some((values) => values.length > 0)
+    [status, condition, bin, pinned, client, task, node, origin, label].some((values) => values.length > 0)
   const { routine, routineNote } = useRoutineFilter(filtered)
   const params = useMemo(
     () => ({
@@ -91,6 +97,7 @@ export function BackupsPage() {
       status,
       condition,
       bin,
+      pinned,
       client,
       task,
       node,
@@ -100,11 +107,11 @@ export function BackupsPage() {
       ...dayRange(from, to),
       sort,
     }),
-    [q, status, condition, bin, client, task, node, origin, label, routine, from, to, sort],
+    [q, status, condition, bin, pinned, client, task, node, origin, label, routine, from, to, sort],
   )
   const list = useList(listing, params)
   const navigate = useNavigate()
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('backups', list)
   const [deleting, setDeleting] = useState<Backup[]>([])
   const [cancelling, setCancelling] = useState<Backup[]>([])
   const cannotRun = useDisabledReason('backups:run')
@@ -117,6 +124,7 @@ export function BackupsPage() {
       status: [],
       condition: [],
       bin: [],
+      pinned: [],
       client: [],
       task: [],
       node: [],
@@ -124,11 +132,10 @@ export function BackupsPage() {
       from: '',
       to: '',
     })
-  const chosen = list.rows.filter((backup) => selected.has(backup.id))
+  const chosen = selection.rows
   const activeBackups = chosen.filter((backup) => isActive(backup.status))
   const finished = chosen.filter((backup) => !isActive(backup.status) && backup.status !== 'deleted')
   const repeatableBackups = toRepeat(chosen)
-  const runAgain = useRunAgain()
   const running = stats?.backups.running ?? 0
   const liveText = useLiveText() + routineNote
 
@@ -177,6 +184,12 @@ export function BackupsPage() {
             onChange={(values) => setSearch({ condition: values })}
           />
           <Filter
+            name="Pin"
+            values={pinned}
+            choices={pinChoices}
+            onChange={(values) => setSearch({ pinned: values as typeof pinned })}
+          />
+          <Filter
             name="Task"
             values={task}
             choices={useTaskNames('all')}
@@ -206,8 +219,7 @@ export function BackupsPage() {
           nameOf={(backup) => `${titleOf(backup)} ${backup.id}`}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           isReadOnly={isRemote}
           onOpen={(backup) => void navigate({ to: '/backups/$id', params: { id: backup.id } })}
           filtered={filtered}
@@ -223,43 +235,26 @@ export function BackupsPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          {activeBackups.length > 0 && (
-            <BulkAction onClick={() => setCancelling(activeBackups)} disabledReason={cannotRun}>
-              Cancel {plural(activeBackups.length, 'run')}
-            </BulkAction>
-          )}
-          {repeatableBackups.length > 0 && (
-            <BulkAction
-              onClick={() => void runAgain(repeatableBackups).then((failed) => setSelected(new Set(failed)))}
-              disabledReason={cannotRun}
-            >
-              Run again
-            </BulkAction>
-          )}
-          <BinActions chosen={chosen} onDone={() => setSelected(noSelection)} />
-          {chosen.some((backup) => !backup.bin_until) && (
-            <BulkAction
-              danger
-              onClick={() => setDeleting(finished)}
-              disabledReason={finished.length === 0 ? 'None of the selected backups has finished.' : cannotDelete}
-            >
-              Delete
-            </BulkAction>
-          )}
+        <BulkBar selection={selection}>
+          <BulkAction only={activeBackups} onClick={() => setCancelling(activeBackups)} disabledReason={cannotRun}>
+            Cancel
+          </BulkAction>
+          <BulkAction
+            only={repeatableBackups}
+            send={() => runAgain(repeatableBackups).then(selection.select)}
+            disabledReason={cannotRun}
+          >
+            Run again
+          </BulkAction>
+          <BinActions chosen={chosen} onDone={selection.clear} />
+          <BulkAction danger only={finished} onClick={() => setDeleting(finished)} disabledReason={cannotDelete}>
+            Delete
+          </BulkAction>
         </BulkBar>
       </div>
       <RunDialog task={search.run} onClose={() => setSearch({ run: '' }, { push: true })} />
-      <DeleteDialog
-        backups={deleting}
-        onClose={() => setDeleting([])}
-        onDone={(failed) => setSelected(new Set(failed))}
-      />
-      <CancelDialog
-        backups={cancelling}
-        onClose={() => setCancelling([])}
-        onDone={(failed) => setSelected(new Set(failed))}
-      />
+      <DeleteDialog backups={deleting} onClose={() => setDeleting([])} onDone={selection.select} />
+      <CancelDialog backups={cancelling} onClose={() => setCancelling([])} onDone={selection.select} />
     </Page>
   )
 }

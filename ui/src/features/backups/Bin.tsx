@@ -1,37 +1,27 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup, Schemas } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { BulkAction } from '../../components/list/BulkBar'
 import { Action } from '../../components/page/Action'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { bytes, dateTime, plural } from '../../text/format'
+import { namedBackup } from './named'
 
-type Selection = Schemas['BinSelection']
+type BinSelection = Schemas['BinSelection']
 
-function useUndelete(onDone?: () => void) {
-  const queries = useQueryClient()
-  return (body: Selection) => {
-    unwrap(api.POST('/v1/bin/undelete', { body })).then(
-      async ({ backups }) => {
-        notifySuccess(`${plural(backups.length, 'backup')} undeleted. The retention applies again in 7 days.`)
-        onDone?.()
-        await queries.invalidateQueries({ queryKey: keys.all('backups') })
-      },
-      (thrown: unknown) => notifyError('Could not undelete', thrown),
-    )
-  }
+async function undelete(body: BinSelection) {
+  const { backups } = await unwrap(api.POST('/v1/bin/undelete', { body }))
+  notifySuccess(`${plural(backups.length, 'backup')} undeleted. The retention applies again in 7 days.`)
 }
 
 /** Says that a backup is in the bin or has come out of it, and lets the user undelete it. */
 export function BinNote({ backup }: { backup: Backup }) {
-  const undelete = useUndelete()
   const disabledReason = useDisabledReason('data:write')
-  const { id, task, change, deleted_by: by } = backup
+  const { id, task_id: task, change, deleted_by: by } = backup
   if (backup.spared_until)
     return (
       <p className="drawer-note">
@@ -58,16 +48,16 @@ export function BinNote({ backup }: { backup: Backup }) {
         {dateTime(backup.bin_until)}.
       </p>
       <div className="drawer-actions">
-        <Action variant="filled" onClick={() => undelete({ backups: [id] })} disabledReason={disabledReason}>
+        <Action variant="filled" send={() => undelete({ backups: [id] })} disabledReason={disabledReason}>
           Undelete
         </Action>
         {task && (
-          <Action onClick={() => undelete({ task })} disabledReason={disabledReason}>
+          <Action send={() => undelete({ task })} disabledReason={disabledReason}>
             Undelete all of this task
           </Action>
         )}
         {change && (
-          <Action onClick={() => undelete({ change })} disabledReason={disabledReason}>
+          <Action send={() => undelete({ change })} disabledReason={disabledReason}>
             Undelete all of this change
           </Action>
         )}
@@ -78,39 +68,43 @@ export function BinNote({ backup }: { backup: Backup }) {
 
 /** The actions for those of the selected backups that are in the bin. */
 export function BinActions({ chosen, onDone }: { chosen: Backup[]; onDone: () => void }) {
-  const undelete = useUndelete(onDone)
   const [emptying, setEmptying] = useState(false)
   const cannotUndelete = useDisabledReason('data:write')
   const cannotDelete = useDisabledReason('backups:delete')
-  const backups = chosen.filter((backup) => backup.bin_until).map(({ id }) => id)
+  const backups = chosen.filter((backup) => backup.bin_until)
   const deleted = chosen.filter((backup) => backup.bin_until && !backup.restore).map(({ id }) => id)
   if (backups.length === 0) return null
 
   return (
     <>
       <BulkAction
-        onClick={() => undelete({ backups: deleted })}
-        disabledReason={deleted.length === 0 ? 'An undo backup can’t be undeleted; undo its restore.' : cannotUndelete}
+        send={() => undelete({ backups: deleted }).then(onDone)}
+        only={deleted}
+        disabledReason={cannotUndelete}
       >
         Undelete
       </BulkAction>
-      <BulkAction danger onClick={() => setEmptying(true)} disabledReason={cannotDelete}>
+      <BulkAction danger only={backups} onClick={() => setEmptying(true)} disabledReason={cannotDelete}>
         Delete for good
       </BulkAction>
-      {emptying && <EmptyDialog backups={backups} onClose={() => setEmptying(false)} onDone={onDone} />}
+      {emptying && <EmptyDialog chosen={backups} onClose={() => setEmptying(false)} onDone={onDone} />}
     </>
   )
 }
 
-function EmptyDialog({ backups, onClose, onDone }: { backups: string[]; onClose: () => void; onDone: () => void }) {
-  const queries = useQueryClient()
-  const empty = (body: Selection) => unwrap(api.POST('/v1/bin/empty', { body })) as Promise<Schemas['BinResult']>
-  const preview = useQuery({ queryKey: ['bin', backups], queryFn: () => empty({ backups, dry_run: true }) }).data
+function EmptyDialog({ chosen, onClose, onDone }: { chosen: Backup[]; onClose: () => void; onDone: () => void }) {
+  const backups = chosen.map(({ id }) => id)
+  const empty = (body: BinSelection) => unwrap(api.POST('/v1/bin/empty', { body })) as Promise<Schemas['BinResult']>
+  const preview = useQuery({
+    queryKey: ['bin', backups],
+    queryFn: () => empty({ backups, dry_run: true }),
+    staleTime: 'static',
+    gcTime: 0,
+  }).data
   const confirm = async () => {
     await empty({ backups })
     notifySuccess(`${plural(backups.length, 'backup')} deleted for good.`)
     onDone()
-    await queries.invalidateQueries({ queryKey: keys.all('backups') })
   }
   return (
     <ConfirmTyped
@@ -118,6 +112,7 @@ function EmptyDialog({ backups, onClose, onDone }: { backups: string[]; onClose:
       onClose={onClose}
       title={`Delete ${plural(backups.length, 'backup')} for good?`}
       phrase={`delete ${backups.length}`}
+      objects={chosen.map(namedBackup)}
       confirmLabel="Delete for good"
       onConfirm={confirm}
     >

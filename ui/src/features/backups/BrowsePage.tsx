@@ -47,7 +47,8 @@ export function BrowsePage() {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set())
   const [restoring, setRestoring] = useState<string[]>([])
   const cannotRestore = useDisabledReason('backups:restore')
-  useEffect(() => setSelected(new Set()), [id, at, start])
+  useEffect(() => setSelected(new Set()), [id, at])
+  const shownSelected = entries.filter(({ name }) => selected.has(name)).length
 
   const toggle = (name: string) => {
     const next = new Set(selected)
@@ -105,7 +106,7 @@ export function BrowsePage() {
               </button>
             ))}
           </nav>
-          {backup && <DateSwitch backup={backup} path={at} />}
+          {backup && <DateSwitch backup={backup} path={original.length === 1 ? original[0]! : at} />}
         </div>
         {original.length > 0 && (
           <p className="files-origin">
@@ -114,7 +115,13 @@ export function BrowsePage() {
         )}
         {problem && !isMissing && <ErrorPanel problem={problem} onRetry={() => void folder.refetch()} />}
         {isMissing && (
-          <Empty title="This backup has no such folder">{backup && <LastBackupWith backup={backup} path={at} />}</Empty>
+          <Empty
+            title="This backup has no such folder"
+            action="Show what it has"
+            onAction={() => setSearch({ path: '' }, { push: true })}
+          >
+            {backup && <LastBackupWith backup={backup} path={at} />}
+          </Empty>
         )}
         {showLoading && <p className="files-note">Reading the backup…</p>}
         {paged && (
@@ -139,7 +146,9 @@ export function BrowsePage() {
             selected={selected}
             onToggle={toggle}
             onToggleAll={() =>
-              setSelected(selected.size === entries.length ? new Set() : new Set(entries.map((entry) => entry.name)))
+              setSelected(
+                new Set(shownSelected === entries.length ? [] : [...selected, ...entries.map(({ name }) => name)]),
+              )
             }
             onOpen={(name) => setSearch({ path: joinPath(at, name) }, { push: true })}
           />
@@ -155,7 +164,13 @@ export function BrowsePage() {
           </p>
         )}
         {first && <DeletedFiles backup={id} folder={at} />}
-        <BulkBar selected={selected.size} onClear={() => setSelected(new Set())}>
+        <BulkBar
+          selection={{
+            rows: [...selected],
+            hidden: selected.size - shownSelected,
+            clear: () => setSelected(new Set()),
+          }}
+        >
           <BulkAction onClick={restore} disabledReason={cannotRestore}>
             Restore
           </BulkAction>
@@ -193,8 +208,8 @@ function Entries({ entries, backup, at, selected, onToggle, onToggleAll, onOpen 
           <th scope="col" className="grid-box">
             <input
               type="checkbox"
-              aria-label="Select all"
-              checked={selected.size === entries.length}
+              aria-label="Select all that are shown"
+              checked={entries.every(({ name }) => selected.has(name))}
               onChange={onToggleAll}
             />
           </th>

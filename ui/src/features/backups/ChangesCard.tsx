@@ -19,7 +19,7 @@ export function ChangesCard({ backup }: { backup: Backup }) {
     queryKey: ['difference', backup.id, query],
     queryFn: () => unwrap(api.GET('/v1/backups/{backup}/diff', { params: { path: { backup: backup.id }, query } })),
     placeholderData: keepPreviousData,
-    staleTime: 60_000,
+    staleTime: 'static',
   })
 
   return (

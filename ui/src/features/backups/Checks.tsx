@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
@@ -6,14 +6,13 @@ import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { JobBadge } from '../../components/runs/JobView'
 import { outcome } from '../../components/runs/jobs'
 import { isActive, isStored } from '../../components/runs/run'
 
 /** Lists the restore drills and verifications of a backup, and starts new ones. */
 export function Checks({ backup }: { backup: Backup }) {
-  const queries = useQueryClient()
   const cannotRun = useDisabledReason('backups:run')
   const query = { backup: [backup.id], sort: '-created_at', limit: 5 }
   const drills = useQuery({
@@ -29,26 +28,19 @@ export function Checks({ backup }: { backup: Backup }) {
     b.created_at.localeCompare(a.created_at),
   )
   const params = { params: { path: { backup: backup.id } } }
-  const begin = async (kind: 'drills' | 'verifications') => {
-    try {
-      await (kind === 'drills'
-        ? unwrap(api.POST('/v1/backups/{backup}/drill', params))
-        : unwrap(api.POST('/v1/backups/{backup}/verify', params)))
-      notifySuccess(kind === 'drills' ? 'Restore drill started.' : 'Verification started.')
-      await queries.invalidateQueries({ queryKey: keys.all(kind) })
-    } catch (thrown) {
-      notifyError('Could not start the check', thrown)
-    }
-  }
+  const verify = () =>
+    unwrap(api.POST('/v1/backups/{backup}/verify', params)).then(() => notifySuccess('Verification started.'))
+  const drill = () =>
+    unwrap(api.POST('/v1/backups/{backup}/drill', params)).then(() => notifySuccess('Restore drill started.'))
   return (
     <section className="card card-pad">
       <div className="card-head">
         <h2>Verification</h2>
         <div className="drawer-actions">
-          <Action onClick={() => void begin('verifications')} disabledReason={cannotRun}>
+          <Action send={verify} disabledReason={cannotRun}>
             Verify
           </Action>
-          <Action onClick={() => void begin('drills')} disabledReason={cannotRun}>
+          <Action send={drill} disabledReason={cannotRun}>
             Run restore drill
           </Action>
         </div>

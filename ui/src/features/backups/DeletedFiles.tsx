@@ -20,7 +20,7 @@ export function DeletedFiles({ backup, folder }: { backup: string; folder: strin
     queryKey: [...keys.one('backups', backup), 'deleted', folder],
     queryFn: () =>
       unwrap(api.GET('/v1/backups/{backup}/files/deleted', { params: { path: { backup }, query: { path: folder } } })),
-    staleTime: 60_000,
+    staleTime: 'static',
     retry: false,
   })
   if (isError) return <p className="files-foot">The earlier backups could not be searched for deleted files.</p>
@@ -71,7 +71,7 @@ function Row({ file, onRestore }: { file: FoundFile; onRestore: () => void }) {
           Last backup: {dateAndMinute(Date.parse(file.started_at))}
         </Link>
       </td>
-      <td>
+      <td className="row-actions">
         <Button
           variant="default"
           size="compact-xs"
@@ -89,7 +89,7 @@ function Row({ file, onRestore }: { file: FoundFile; onRestore: () => void }) {
 
 /** Leads from a path that a backup lacks to the last backup that has it. */
 export function LastBackupWith({ backup, path }: { backup: Backup; path: string }) {
-  const client = backup.client
+  const client = backup.client_id ?? backup.client
   const history = useQuery({
     queryKey: ['backups', 'history', client, '', path],
     queryFn: () => unwrap(api.GET('/v1/clients/{client}/history', { params: { path: { client }, query: { path } } })),

@@ -1,19 +1,21 @@
 import { Button, Select, TextInput } from '@mantine/core'
-import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query'
+import { keepPreviousData, useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import { type FormEvent, useEffect, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { useRight } from '../../api/session'
 import type { FoundFile } from '../../api/types'
-import { useClientNames, useTaskNames } from '../../components/form/names'
+import { allClients, allTasks } from '../../components/form/names'
 import { IconSearch } from '../../components/icons'
 import { DayFilter } from '../../components/list/DayFilter'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
+import { ownedByCluster } from '../../components/sesam/origin'
 import { dayLimit } from '../../text/days'
 import { count, plural } from '../../text/format'
+import { fileName } from '../../text/paths'
 import { type FileQuery, Found, type FoundRow, type RowActions } from './Found'
 import { FoundAnywhere } from './FoundAnywhere'
 import { HistoryDrawer } from './HistoryDrawer'
@@ -42,7 +44,8 @@ function useFoundFiles({ client, task, name, from, to }: FileQuery) {
     initialPageParam: '',
     getNextPageParam: (page) => page.next || undefined,
     placeholderData: keepPreviousData,
-    staleTime: 30_000,
+    staleTime: 'static', // a search is too costly to repeat after each change
+    gcTime: 30_000,
     retry: false,
   })
 }
@@ -52,14 +55,15 @@ export function FindPage() {
   const [search, setSearch] = useSearchState(findSearch)
   const { client, task, name, from, to, path, of } = search
   const canListClients = useRight('data:read') // without it, the user types the name of the client
-  const clients = useClientNames()
-  const tasks = useTaskNames()
+  const clients = ownedByCluster(useQuery(allClients).data ?? [])
+  const tasks = ownedByCluster(useQuery({ ...allTasks, enabled: client !== '' }).data ?? [])
   const [restoring, setRestoring] = useState<FoundFile>()
   const [typed, setTyped] = useState(name)
   useEffect(() => setTyped(name), [name])
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    setSearch({ name: typed.trim() }, { push: true })
+    setTyped(fileName(typed))
+    setSearch({ name: fileName(typed) }, { push: true })
   }
   const rowActions = {
     onHistory: (row: FoundRow) => setSearch({ path: row.path, of: row.client ?? '' }, { push: true }),
@@ -82,7 +86,7 @@ export function FindPage() {
             <Select
               label="Client"
               placeholder="All"
-              data={clients.map((c) => c.value)}
+              data={clients.map(({ name }) => name)}
               value={client || null}
               onChange={(value) => setSearch({ client: value ?? '', task: '' })}
               clearable
@@ -103,7 +107,7 @@ export function FindPage() {
             <Select
               label="Task"
               placeholder="Any"
-              data={tasks.map((t) => t.value)}
+              data={tasks.filter((one) => one.client === client).map(({ name }) => name)}
               value={task || null}
               onChange={(value) => setSearch({ task: value ?? '' })}
               clearable
@@ -112,7 +116,7 @@ export function FindPage() {
             />
           )}
           <DayFilter from={from} to={to} onChange={setSearch} />
-          <Button type="submit" leftSection={<IconSearch size={15} />} disabled={typed.trim() === ''}>
+          <Button type="submit" leftSection={<IconSearch size={15} />} disabled={fileName(typed) === ''}>
             Search
           </Button>
         </form>

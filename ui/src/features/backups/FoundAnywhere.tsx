@@ -42,7 +42,8 @@ export function FoundAnywhere({ name, from, to, onHistory, onRestore }: FileQuer
     },
     initialPageParam: '',
     getNextPageParam: (part) => part.next || undefined,
-    staleTime: 30_000,
+    staleTime: 'static', // a search is too costly to repeat after each change
+    gcTime: 30_000,
     retry: false,
   })
   const parts = found.data?.pages

@@ -1,35 +1,23 @@
 import { TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Backup } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { dayLimit } from '../../text/days'
 import { dateTime } from '../../text/format'
 
 type Change = { pinned?: boolean; hold?: { until?: string; reason?: string } }
 
-function useProtect(backup: Backup) {
-  const queries = useQueryClient()
-  return async (body: Change, requestKey?: string) => {
-    const params = { path: { backup: backup.id } }
-    await unwrap(
-      api.PATCH('/v1/backups/{backup}', {
-        params,
-        body,
-        ...(requestKey && { headers: { 'Bcm-Request-Id': requestKey } }),
-      }),
-    )
-    await queries.invalidateQueries({ queryKey: keys.all('backups') })
-  }
+function protect({ id }: Backup, body: Change) {
+  return unwrap(api.PATCH('/v1/backups/{backup}', { params: { path: { backup: id } }, body }))
 }
 
 /** Describes why a backup can't be deleted, or returns "" if it can. */
@@ -45,16 +33,13 @@ export function keptText(backup: Pick<Backup, 'pinned' | 'hold' | 'until'>, now:
 
 /** Buttons to pin a backup or place it on hold, and to undo that. */
 export function ProtectActions({ backup }: { backup: Backup }) {
-  const protect = useProtect(backup)
   const cannotProtect = useDisabledReason('data:write')
   const cannotRelease = useDisabledReason('backups:delete')
   const [open, setOpen] = useState<'hold' | 'unpin' | 'lift'>()
   const close = () => setOpen(undefined)
-  const pin = () => {
-    protect({ pinned: true }).then(
-      () => notifySuccess('Backup pinned. It never expires and can’t be deleted.'),
-      (thrown: unknown) => notifyError('Could not pin the backup', thrown),
-    )
+  const pin = async () => {
+    await protect(backup, { pinned: true })
+    notifySuccess('Backup pinned. It never expires and can’t be deleted.')
   }
   return (
     <>
@@ -63,7 +48,7 @@ export function ProtectActions({ backup }: { backup: Backup }) {
           Unpin…
         </Action>
       ) : (
-        <Action onClick={pin} disabledReason={cannotProtect}>
+        <Action send={pin} disabledReason={cannotProtect}>
           Pin
         </Action>
       )}
@@ -85,7 +70,7 @@ export function ProtectActions({ backup }: { backup: Backup }) {
         title="Unpin this backup?"
         confirmLabel="Unpin"
         cancelLabel="Keep pinned"
-        onConfirm={() => protect({ pinned: false })}
+        onConfirm={() => protect(backup, { pinned: false })}
       >
         <p>The backup can then be deleted, and it expires according to the retention of its task.</p>
       </ConfirmTyped>
@@ -95,7 +80,7 @@ export function ProtectActions({ backup }: { backup: Backup }) {
         title="Release the hold?"
         confirmLabel="Release hold"
         cancelLabel="Keep hold"
-        onConfirm={() => protect({ hold: {} })}
+        onConfirm={() => protect(backup, { hold: {} })}
       >
         <p>The backup can then be deleted, and it expires according to the retention of its task.</p>
         <p>
@@ -108,32 +93,29 @@ export function ProtectActions({ backup }: { backup: Backup }) {
 }
 
 function HoldForm({ backup, onClose }: { backup: Backup; onClose: () => void }) {
-  const protect = useProtect(backup)
   const form = useDraft(`backups/${backup.id}/hold`, { until: '', reason: '' })
   const { until, reason } = form.values
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      await protect({ hold: { until: dayLimit(until, true)[0], reason: reason.trim() } }, requestKey)
+  const submit = () =>
+    send(async () => {
+      await protect(backup, { hold: { until: dayLimit(until, true)[0], reason: reason.trim() } })
       notifySuccess('Backup on hold. Until then, it does not expire and can’t be deleted.')
       form.forget()
       onClose()
     })
-  }
-  const error = Object.values(problem?.fields ?? {})[0]
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="backups-protection" className="dialog" onSubmit={submit}>
       <TextInput
         type="date"
         label="Last day of the hold"
         value={until}
         onChange={(event) => form.set({ until: event.currentTarget.value })}
-        error={error}
+        error={problem?.fields.until}
         data-autofocus
       />
       <TextInput
         label="Reason"
+        error={problem?.fields.reason}
         placeholder="Such as a lawsuit or an audit"
         value={reason}
         onChange={(event) => form.set({ reason: event.currentTarget.value })}
@@ -144,10 +126,9 @@ function HoldForm({ backup, onClose }: { backup: Backup; onClose: () => void }) 
         busy={busy}
         disabled={until === ''}
         problem={problem}
-        fields={['hold']}
         draft={form}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

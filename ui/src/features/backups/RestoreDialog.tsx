@@ -1,11 +1,12 @@
 import { Box, Button, Checkbox, Radio, Select, Text, Textarea, TextInput } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
-import { type FormEvent, useRef, useState } from 'react'
-import { api, requestId, unwrap } from '../../api/client'
-import { asProblem, type Problem } from '../../api/problem'
+import { useState } from 'react'
+import { api, unwrap } from '../../api/client'
+import { asProblem } from '../../api/problem'
 import { useMe } from '../../api/session'
 import type { Job } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { Fold } from '../../components/form/Fold'
 import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -158,45 +159,29 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
   const mayDownload = !useMe().no_download
   const form = useDraft(`restores/${backup}`, defaultOptions)
   const { set } = form
-  const { client = '', node } = useBackup(backup).data ?? {}
+  const { client_id: client = '', node } = useBackup(backup).data ?? {}
   const nodes = useDestinations(client, node)
   const hasOrigin = useOriginalPaths(backup, paths)?.length !== 0 // the output of a command has none
   const origin = form.values.origin && hasOrigin
   const defaultNode = origin ? undefined : nodes.find(({ home, disabled }) => home && !disabled)
   const options = { ...form.values, ...risky, origin, node: form.values.node || (defaultNode?.value ?? '') }
-  const [busy, setBusy] = useState<'try' | 'do'>()
-  const [problem, setProblem] = useState<Problem>()
-  const request = useRef(requestId())
+  const { busy, problem, send } = useSend()
   const ready = isComplete(options)
   const exact = options.overwrite === 'exact'
   const rule = overwriteRules.find(({ value }) => value === options.overwrite)
-  const readersError = readersProblem(options.readers) ?? problem?.fields.readers
+  const readersError = problem?.fields.readers
 
-  const startRestore = async (dry: boolean) => {
-    setBusy(dry ? 'try' : 'do')
-    setProblem(undefined)
-    try {
-      const headers = { 'Bcm-Request-Id': `${request.current}-${dry ? 'try' : 'do'}` }
+  const startRestore = (dry: boolean) =>
+    send(async () => {
       const body = restoreBody(paths, options, dry)
-      const job = await unwrap(
-        api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }),
-      )
+      const job = await unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body }))
       if (!dry) form.forget() // after a dry run, the user comes back to this form
       onStarted(job.id, dry)
-    } catch (thrown) {
-      const failed = asProblem(thrown)
-      if (!failed.retryable) request.current = requestId()
-      setProblem(failed)
-      setBusy(undefined)
-    }
-  }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (ready) void startRestore(exact)
-  }
+    })
+  const submit = () => startRestore(exact)
 
   return (
-    <form onSubmit={submit} className="dialog form">
+    <ChangeForm name="restore" onSubmit={submit} className="dialog form">
       <Radio.Group
         label="Destination"
         value={options.origin ? 'origin' : 'target'}
@@ -233,7 +218,9 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
           onChange={(e) => set({ target: e.currentTarget.value })}
           error={
             problem?.fields.target ??
-            (options.target !== '' && !options.target.startsWith('/') ? 'Enter a path that begins with /' : undefined)
+            (options.target !== '' && !options.target.trim().startsWith('/')
+              ? 'Enter a path that begins with /'
+              : undefined)
           }
           spellCheck={false}
           autoComplete="off"
@@ -297,15 +284,19 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
           Cancel
         </Button>
         {!exact && (
-          <Button variant="default" disabled={!ready} loading={busy === 'try'} onClick={() => void startRestore(true)}>
+          <Button
+            variant="default"
+            disabled={!ready || busy || readersProblem(options.readers) !== undefined}
+            onClick={() => void startRestore(true)}
+          >
             Dry run
           </Button>
         )}
-        <Button type="submit" disabled={!ready} loading={busy === (exact ? 'try' : 'do')}>
+        <Button type="submit" disabled={!ready} loading={busy}>
           {exact ? 'Preview' : 'Restore'}
         </Button>
       </div>
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -318,7 +309,7 @@ type Rule = { exact: true } | { overwrite: 'beside' | 'always' }
 
 /** Repeats a restore or a dry run on the same node, with another rule for existing files. */
 function restoreAgain(job: Job, rule: Rule) {
-  const { id, backup, path, paths, node, origin, target, owners, readers, exclude, no_undo, check_room = false } = job
+  const { backup, path, paths, node, origin, target, owners, readers, exclude, no_undo, check_room = false } = job
   const body = {
     ...(paths ? { paths } : { path }),
     node,
@@ -331,16 +322,13 @@ function restoreAgain(job: Job, rule: Rule) {
     check_room,
     ...rule,
   }
-  const headers = { 'Bcm-Request-Id': `${id}-${'exact' in rule ? 'do' : rule.overwrite}` }
-  return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body, headers }))
+  return unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body }))
 }
 
 function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProps) {
   const { data: job, error, refetch } = useJob('restores', id)
-  const confirm = useMutation({
-    mutationFn: (rule: Rule) => restoreAgain(job!, rule),
-    onSuccess: (started) => onStarted(started.id, false),
-  })
+  const { busy, problem, send } = useSend()
+  const confirm = (rule: Rule) => void send(async () => onStarted((await restoreAgain(job!, rule)).id, false))
   const previewed = job?.exact && job.dry_run && ['succeeded', 'warning'].includes(job.status)
   return (
     <div className="dialog">
@@ -357,7 +345,7 @@ function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProp
           )}
         </>
       )}
-      {confirm.error && <ErrorPanel problem={asProblem(confirm.error)} />}
+      {problem && <ErrorPanel problem={problem} />}
       <div className="dialog-buttons">
         {job?.dry_run && (
           <Button variant="default" onClick={onBack}>
@@ -366,25 +354,21 @@ function RestoreProgress({ id, onStarted, onBack, onClose }: RestoreProgressProp
         )}
         {job && skippedFiles(job) > 0 && (
           <>
-            <Button
-              variant="default"
-              disabled={confirm.isPending}
-              onClick={() => confirm.mutate({ overwrite: 'beside' })}
-            >
+            <Button variant="default" disabled={busy} onClick={() => confirm({ overwrite: 'beside' })}>
               Keep both
             </Button>
             <Button
               color="danger"
               title="The existing files go to the bin, so you can undo this."
-              disabled={confirm.isPending}
-              onClick={() => confirm.mutate({ overwrite: 'always' })}
+              disabled={busy}
+              onClick={() => confirm({ overwrite: 'always' })}
             >
               Replace
             </Button>
           </>
         )}
         {previewed ? (
-          <Button color="danger" loading={confirm.isPending} onClick={() => confirm.mutate({ exact: true })}>
+          <Button color="danger" loading={busy} onClick={() => confirm({ exact: true })}>
             Restore and remove
           </Button>
         ) : (

@@ -1,13 +1,15 @@
-import { Button, Select } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
+import { Select } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { type FormEvent, useRef, useState } from 'react'
-import { api, requestId, unwrap } from '../../api/client'
-import { asProblem, type Problem } from '../../api/problem'
-import { keys } from '../../api/queries'
+import { useState } from 'react'
+import { api, unwrap } from '../../api/client'
+import { asProblem } from '../../api/problem'
 import type { Task } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
-import { useTasks } from '../../components/form/names'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { FormFoot } from '../../components/form/FormFoot'
+import { allTasks } from '../../components/form/names'
 import { Empty } from '../../components/page/Empty'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { noTaskSelected } from '../../components/page/search'
@@ -37,40 +39,25 @@ function source(task: Task | undefined): string {
 }
 
 function Body({ task, onClose }: Props) {
-  const tasks = useTasks()
-  const queries = useQueryClient()
+  const tasks = useQuery(allTasks)
   const navigate = useNavigate()
   const [chosen, setChosen] = useState(task === noTaskSelected ? '' : task)
-  const requestKey = useRef(requestId())
-  const [busy, setBusy] = useState(false)
-  const [problem, setProblem] = useState<Problem>()
-  const items = tasks.data?.items ?? []
+  const { busy, problem, send } = useSend()
+  const items = tasks.data ?? []
   const picked = items.find((t) => t.id === chosen || refOf(t) === chosen)
 
-  const submit = async (event: FormEvent) => {
-    event.preventDefault()
-    setBusy(true)
-    setProblem(undefined)
-    try {
-      const headers = { 'Bcm-Request-Id': requestKey.current }
-      const backup = await unwrap(api.POST('/v1/backups', { body: { task: picked?.id ?? chosen }, headers }))
-      await queries.invalidateQueries({ queryKey: keys.all('backups') })
+  const submit = () =>
+    send(async () => {
+      const backup = await unwrap(api.POST('/v1/backups', { body: { task: picked?.id ?? chosen } }))
       await navigate({ to: '/backups/$id', params: { id: backup.id } })
-    } catch (thrown) {
-      const failed = asProblem(thrown)
-      // Without a response, the backup may have started: a retry must use the same idempotency key.
-      if (!failed.retryable) requestKey.current = requestId()
-      setProblem(failed)
-      setBusy(false)
-    }
-  }
+    })
 
   if (tasks.error) return <ErrorPanel problem={asProblem(tasks.error)} onRetry={() => void tasks.refetch()} />
   if (tasks.data && items.length === 0) {
     return <Empty title="No tasks yet">Create a task first. It defines what to back up.</Empty>
   }
   return (
-    <form onSubmit={submit} className="dialog">
+    <ChangeForm name="backups-run" onSubmit={submit} className="dialog">
       <Select
         label="Task"
         description={source(picked)}
@@ -80,18 +67,11 @@ function Body({ task, onClose }: Props) {
         value={picked?.id ?? null}
         onChange={(value) => setChosen(value ?? '')}
         searchable
+        limit={200}
         nothingFoundMessage="No such task"
         data-autofocus
       />
-      {problem && <ErrorPanel problem={problem} />}
-      <div className="dialog-buttons">
-        <Button variant="default" onClick={onClose}>
-          Cancel
-        </Button>
-        <Button type="submit" disabled={chosen === ''} loading={busy}>
-          Run
-        </Button>
-      </div>
-    </form>
+      <FormFoot submitLabel="Run" busy={busy} disabled={chosen === ''} problem={problem} onCancel={onClose} />
+    </ChangeForm>
   )
 }

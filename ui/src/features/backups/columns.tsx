@@ -11,6 +11,10 @@ function BackupDuration({ backup }: { backup: Backup }) {
   return <>{runDuration(backup, useNow())}</>
 }
 
+function KeptMark({ backup: { pinned, hold } }: { backup: Backup }) {
+  return (pinned || hold) && <span className="cell-muted">{pinned ? 'pinned' : 'on hold'}</span>
+}
+
 /** The columns of the list of backups. */
 export const backupColumns: Column<Backup>[] = [
   {
@@ -23,6 +27,7 @@ export const backupColumns: Column<Backup>[] = [
         <span className="cell-words">
           <span>{titleOf(backup)}</span>
           <OriginMark row={backup} />
+          <KeptMark backup={backup} />
           {backup.division && <span className="cell-muted">several readers</span>}
         </span>
       </span>
@@ -76,7 +81,9 @@ export const backupColumns: Column<Backup>[] = [
 export function BackupCard({ backup }: { backup: Backup }) {
   return (
     <>
-      <span className="card-name">{titleOf(backup)}</span>
+      <span className="card-name">
+        {titleOf(backup)} <KeptMark backup={backup} />
+      </span>
       <span>
         <RunBadge backup={backup} />
       </span>

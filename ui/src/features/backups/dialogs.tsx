@@ -1,14 +1,17 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
+import { sendEach } from '../../components/change/sendEach'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { runForEach } from '../../components/page/notify'
+import { ObjectList } from '../../components/dialog/ObjectList'
 import { isStored, titleOf } from '../../components/runs/run'
 import { durationText, parseDuration } from '../../text/durations'
 import { bytes, dateTime, plural } from '../../text/format'
 import { useBackup } from './hooks'
+import { namedBackup } from './named'
+import { keptText } from './Protection'
 
 interface Props {
   /** The selected backups. The dialog is open while there are any. */
@@ -19,24 +22,26 @@ interface Props {
 }
 
 /** Deletes backups with their data. */
-export function DeleteDialog({ backups, onClose, onDone }: Props) {
-  const queries = useQueryClient()
+export function DeleteDialog({ backups: chosen, onClose, onDone }: Props) {
+  const kept = chosen.filter((backup) => keptText(backup, Date.now()))
+  const backups = chosen.filter((backup) => !kept.includes(backup))
   const stored = backups.filter((backup) => isStored(backup.status))
   const size = stored.reduce((sum, backup) => sum + (backup.stats.bytes ?? 0), 0)
   const singleBackup = backups.length === 1 ? backups[0] : undefined
   const confirm = async () => {
-    const failed = await runForEach(
-      backups.map((backup) => backup.id),
+    const failed = await sendEach(
+      backups.map(namedBackup),
       (n) => `${plural(n, 'backup')} deleted.`,
       (backup) => unwrap(api.DELETE('/v1/backups/{backup}', { params: { path: { backup } } })),
     )
-    await queries.invalidateQueries({ queryKey: keys.all('backups') })
     onDone(failed)
   }
   return (
     <ConfirmTyped
-      opened={backups.length > 0}
+      opened={chosen.length > 0}
       onClose={onClose}
+      objects={backups.map(namedBackup)}
+      disabled={backups.length === 0}
       title={
         singleBackup ? `Delete this backup of ${titleOf(singleBackup)}?` : `Delete ${plural(backups.length, 'backup')}?`
       }
@@ -50,7 +55,13 @@ export function DeleteDialog({ backups, onClose, onDone }: Props) {
           affected.
         </p>
       ) : (
-        <p>No data was stored. Only the record is deleted.</p>
+        backups.length > 0 && <p>No data was stored. Only the record is deleted.</p>
+      )}
+      {kept.length > 0 && (
+        <>
+          <p>These stay, because they are pinned or on hold:</p>
+          <ObjectList objects={kept.map(namedBackup)} />
+        </>
       )}
       {stored.some((backup) => backup.covers) &&
         (singleBackup ? (
@@ -82,14 +93,12 @@ function BinPromise() {
 
 /** Cancels running backups. Their data is not kept. */
 export function CancelDialog({ backups, onClose, onDone }: Props) {
-  const queries = useQueryClient()
   const confirm = async () => {
-    const failed = await runForEach(
-      backups.map((backup) => backup.id),
+    const failed = await sendEach(
+      backups.map(namedBackup),
       (n) => `Cancelling ${plural(n, 'run')}.`,
       (backup) => unwrap(api.POST('/v1/backups/{backup}/cancel', { params: { path: { backup } } })),
     )
-    await queries.invalidateQueries({ queryKey: keys.all('backups') })
     onDone(failed)
   }
   return (
@@ -99,6 +108,7 @@ export function CancelDialog({ backups, onClose, onDone }: Props) {
       title={`Cancel ${plural(backups.length, 'run')}?`}
       confirmLabel={backups.length === 1 ? 'Cancel run' : 'Cancel runs'}
       cancelLabel="Keep running"
+      objects={backups.map(namedBackup)}
       onConfirm={confirm}
     >
       <p>The backup stops and stores no data. Its task runs again as scheduled.</p>

@@ -41,6 +41,6 @@ export function useFolder(backup: string, path: string, start: string) {
     getNextPageParam: ({ at, next }) => (next ? { at, next } : undefined),
     // The old page stays while another start is read, so that the field for it keeps the focus.
     placeholderData: (old, query) => (folderKey.every((part, i) => part === query?.queryKey[i]) ? old : undefined),
-    staleTime: Number.POSITIVE_INFINITY, // a stored backup never changes
+    staleTime: 'static', // a stored backup never changes
   })
 }

@@ -31,7 +31,7 @@ export function useOriginalPaths(backup: string, paths: string[]): string[] | un
     queryKey: [...keys.one('backups', backup), 'root'],
     queryFn: () => listFolder(backup, '/'),
     enabled: paths.length > 0,
-    staleTime: Number.POSITIVE_INFINITY, // a stored backup never changes
+    staleTime: 'static', // a stored backup never changes
   })
 
   return root.data && originalPaths(paths, root.data.items, Boolean(root.data.next))

@@ -1,4 +1,4 @@
-import { readersBody, readersProblem } from '../../components/runs/readers'
+import { readersBody } from '../../components/runs/readers'
 import { lines } from '../../text/lines'
 
 /** The form fields of a restore. */
@@ -50,8 +50,7 @@ export function replacesFiles({ overwrite }: RiskyOptions): boolean {
 
 /** Whether the form is complete. */
 export function isComplete(options: RestoreOptions): boolean {
-  if (readersProblem(options.readers)) return false
-  return options.origin || (options.node !== '' && options.target.startsWith('/'))
+  return options.origin || (options.node !== '' && options.target.trim().startsWith('/'))
 }
 
 /** Converts the form fields to a request. */
@@ -59,7 +58,7 @@ export function restoreBody(paths: string[], options: RestoreOptions, dry: boole
   const what = paths.length === 1 ? { path: paths[0] } : { paths }
   const where = options.origin
     ? { origin: true, ...(options.node && { node: options.node }) }
-    : { node: options.node, target: options.target }
+    : { node: options.node, target: options.target.trim() }
   const how = options.overwrite === 'exact' ? { exact: true } : { overwrite: options.overwrite }
   const owners = options.byName && { owners: 'name' }
   const exclude = lines(options.exclude)

@@ -33,6 +33,7 @@ export const backupSearch = new Search({
   status: listField(statuses),
   condition: freeListField(),
   bin: listField(['true'] as const),
+  pinned: listField(['true', 'false']),
   client: freeListField(),
   task: freeListField(),
   node: freeListField(),

@@ -1,14 +1,18 @@
-import { TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { type Check, webAddress } from '../../components/form/checks'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { Secret, SecretOnce } from '../../components/page/Secret'
 
+const oneWord: Check = (text) => (/^\S+$/.test(text.trim()) ? undefined : 'Enter it without spaces')
+
 const fields = [
-  ['endpoint', 'Endpoint', 'https://s3.eu-central-1.amazonaws.com'],
-  ['name', 'Bucket', 'backups'],
-  ['access_key', 'Access key', ''],
+  ['endpoint', 'Endpoint', 'https://s3.eu-central-1.amazonaws.com', webAddress],
+  ['name', 'Bucket', 'backups', oneWord],
+  ['access_key', 'Access key', '', oneWord],
 ] as const
 
 /** Writes the configuration of a storage in a bucket. The secret key stays on that machine, so it isn't asked for. */
@@ -18,6 +22,12 @@ export function AddBucket({ onClose }: { onClose: () => void }) {
   const { busy, problem, send } = useSend()
   const settings = fields.map(([field]) => `    ${field}: ${JSON.stringify(values[field].trim())}`)
   const configuration = ['storage:', '  bucket:', ...settings, '    secret_key_file: /etc/bcm/bucket.secret'].join('\n')
+
+  const submit = () =>
+    send(async () => {
+      const body = { name: `bucket ${values.name.trim()}`, roles: ['backup-storage'] }
+      setCommand((await unwrap(api.POST('/v1/join-tokens', { body }))).service_command)
+    })
 
   if (command)
     return (
@@ -33,26 +43,17 @@ export function AddBucket({ onClose }: { onClose: () => void }) {
     )
 
   return (
-    <form
-      className="dialog"
-      onSubmit={(event) => {
-        event.preventDefault()
-        void send(async (requestKey) => {
-          const body = { name: `bucket ${values.name.trim()}`, roles: ['backup-storage'] }
-          const token = await unwrap(api.POST('/v1/join-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
-          setCommand(token.service_command)
-        })
-      }}
-    >
+    <ChangeForm name="add-bucket" className="dialog" onSubmit={submit}>
       <p className="cell-muted">A bucket needs a storage node, which may be a small machine with bcm installed.</p>
-      {fields.map(([field, label, example]) => (
-        <TextInput
+      {fields.map(([field, label, example, check]) => (
+        <CheckedInput
           key={field}
           data-autofocus={field === 'endpoint' || undefined}
           label={label}
           description={example && `For example ${example}`}
           value={values[field]}
-          onChange={(event) => setValues({ ...values, [field]: event.currentTarget.value })}
+          check={check}
+          onChange={(text) => setValues({ ...values, [field]: text })}
         />
       ))}
       <FormFoot
@@ -62,6 +63,6 @@ export function AddBucket({ onClose }: { onClose: () => void }) {
         problem={problem}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -12,7 +12,7 @@ import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { durationText } from '../../text/durations'
 import { bytes, capitalise, count, dateTime, plural } from '../../text/format'
 import { Costs } from './Costs'
@@ -129,27 +129,20 @@ function Check({ check }: { check: Schemas['BucketCheck'] }) {
 
 /** Lets the user end the alerts about foreign changes and weakened locks. */
 function Acknowledge({ bucket }: { bucket: Bucket }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('nodes:write')
   const tampered = bucket.tampering && !bucket.tampering.acknowledged
   if (!bucket.weakened && !tampered) return null
 
   const acknowledge = async () => {
-    try {
-      await unwrap(api.POST('/v1/buckets/{bucket}/acknowledge', { params: { path: { bucket: bucket.id } } }))
-      notifySuccess('Changes acknowledged.')
-      void queries.invalidateQueries({ queryKey: keys.all('alerts') })
-      await queries.invalidateQueries({ queryKey: keys.all('buckets') })
-    } catch (thrown) {
-      notifyError('Could not acknowledge the changes', thrown)
-    }
+    await unwrap(api.POST('/v1/buckets/{bucket}/acknowledge', { params: { path: { bucket: bucket.id } } }))
+    notifySuccess('Changes acknowledged.')
   }
 
   return (
     <>
       {bucket.weakened && bucket.status !== 'locks_weakened' && <p>{capitalise(bucket.weakened)}.</p>}
       <div className="drawer-actions">
-        <Action onClick={() => void acknowledge()} disabledReason={cannotWrite}>
+        <Action send={acknowledge} disabledReason={cannotWrite}>
           Acknowledge
         </Action>
       </div>
@@ -183,7 +176,6 @@ function Tampering({ bucket: { tampering } }: { bucket: Bucket }) {
 
 /** Lets the user give up a bucket that has no storage. */
 function GiveUp({ bucket, onDone }: { bucket: Bucket; onDone: () => void }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('nodes:write')
   const [asking, setAsking] = useState(false)
   if (bucket.has_storage) return null
@@ -192,7 +184,6 @@ function GiveUp({ bucket, onDone }: { bucket: Bucket; onDone: () => void }) {
     await unwrap(api.DELETE('/v1/buckets/{bucket}', { params: { path: { bucket: bucket.id } } }))
     notifySuccess(`${bucket.name} given up.`)
     onDone()
-    await queries.invalidateQueries({ queryKey: ['buckets', 'list'] })
   }
 
   return (

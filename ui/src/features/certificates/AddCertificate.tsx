@@ -1,12 +1,12 @@
 import { MultiSelect, SegmentedControl, Textarea, TextInput } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
+import { useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { allServers, type CertificateDraft, certificateBody } from './draft'
 
@@ -30,7 +30,6 @@ export function AddCertificate({ nodes, opened, onClose, onAdded }: Props) {
 
 const targetNodesQuery = { role: ['cluster-manager', 'sesam-server'], sort: 'name', limit: 1000 }
 const empty: CertificateDraft = { nodes: [], port: 'rest', ca: '', from: 'issue', hosts: '', certificate: '', key: '' }
-const fields = ['node', 'hosts', 'certificate', 'key', 'ca'] as const
 
 /** Returns the managers and SEP sesam servers. Other nodes create their own keys. */
 function useTargetNodes(): string[] {
@@ -43,7 +42,6 @@ function useTargetNodes(): string[] {
 }
 
 function Body({ nodes, onClose, onAdded }: Omit<Props, 'opened'>) {
-  const queries = useQueryClient()
   const targets = useTargetNodes()
   const form = useDraft('certificates/new', { ...empty, nodes }, ['key'])
   const { values: draft, set } = form
@@ -54,18 +52,13 @@ function Body({ nodes, onClose, onAdded }: Omit<Props, 'opened'>) {
     const isShared = chosen.length > 1 || chosen.includes(allServers)
     set({ nodes: chosen.includes(allServers) ? [allServers] : chosen, ...(isShared && { from: 'import' }) })
   }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const created = await unwrap(
-        api.POST('/v1/certificates', { body: certificateBody(draft), headers: { 'Bcm-Request-Id': requestKey } }),
-      )
-      await queries.invalidateQueries({ queryKey: keys.all('certificates') })
+  const submit = () =>
+    send(async () => {
+      const created = await unwrap(api.POST('/v1/certificates', { body: certificateBody(draft) }))
       notifySuccess('Installing the certificate. If this fails, the old certificate stays in use.')
       form.forget()
       onAdded(created.id)
     })
-  }
   const textFieldProps = (field: 'hosts' | 'certificate' | 'key' | 'ca') => ({
     value: draft[field],
     onChange: (event: { currentTarget: { value: string } }) => set({ [field]: event.currentTarget.value }),
@@ -74,7 +67,7 @@ function Body({ nodes, onClose, onAdded }: Omit<Props, 'opened'>) {
     spellCheck: false,
   })
   return (
-    <form className="dialog" onSubmit={submit} noValidate>
+    <ChangeForm name="add-certificate" className="dialog" onSubmit={submit}>
       <MultiSelect
         label="Manager or SEP sesam servers"
         description="Several servers can share an imported certificate."
@@ -151,10 +144,9 @@ function Body({ nodes, onClose, onAdded }: Omit<Props, 'opened'>) {
         busy={busy}
         disabled={!complete}
         problem={problem}
-        fields={fields}
         draft={form}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

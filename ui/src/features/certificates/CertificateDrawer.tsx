@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -6,11 +6,9 @@ import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
-import { useSend } from '../../components/form/useSend'
 import { PortCertificate } from '../../components/nodes/PortCertificate'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { dateTime } from '../../text/format'
 import { holderOf, Pem, purposeOf, State } from './parts'
@@ -145,36 +143,19 @@ function Rotate({
   disabledReason: string | undefined
   onRotated: (id: string) => void
 }) {
-  const queries = useQueryClient()
-  const { busy, problem, send } = useSend()
-  const rotate = () =>
-    send(async (requestKey) => {
-      const path = { certificate: certificate.id }
-      const created = await unwrap(
-        api.POST('/v1/certificates/{certificate}/rotate', {
-          params: { path },
-          headers: { 'Bcm-Request-Id': requestKey },
-        }),
-      )
-      notifySuccess(`Installing a new key and certificate on ${certificate.node}.`)
-      await queries.invalidateQueries({ queryKey: keys.all('certificates') })
-      onRotated(created.id)
-    })
+  const rotate = async () => {
+    const params = { path: { certificate: certificate.id } }
+    const created = await unwrap(api.POST('/v1/certificates/{certificate}/rotate', { params }))
+    notifySuccess(`Installing a new key and certificate on ${certificate.node}.`)
+    onRotated(created.id)
+  }
   const notIssuedHere =
     certificate.imported || certificate.directory || certificate.observed
       ? 'Only certificates issued by the cluster can be rotated.'
       : undefined
   return (
-    <>
-      <Action
-        variant="default"
-        onClick={() => void rotate()}
-        loading={busy}
-        disabledReason={notIssuedHere ?? disabledReason}
-      >
-        Rotate
-      </Action>
-      {problem && <ErrorPanel problem={problem} />}
-    </>
+    <Action send={rotate} disabledReason={disabledReason ?? notIssuedHere}>
+      Rotate
+    </Action>
   )
 }

@@ -1,11 +1,10 @@
 import { Button, SegmentedControl } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
@@ -200,13 +199,11 @@ export function CertificatesPage() {
 }
 
 function RevokeDialog({ certificate, onClose }: { certificate: Certificate | undefined; onClose: () => void }) {
-  const queries = useQueryClient()
   const confirm = async () => {
     await unwrap(
       api.POST('/v1/certificates/{certificate}/revoke', { params: { path: { certificate: certificate!.id } } }),
     )
     notifySuccess(`Certificate of ${certificate!.node} revoked.`)
-    await queries.invalidateQueries({ queryKey: keys.all('certificates') })
   }
   return (
     <ConfirmTyped

@@ -1,7 +1,5 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Certificate } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
@@ -11,7 +9,6 @@ import { allServers } from './draft'
 
 /** Leaves the certificate of a port to its server. Shows nothing if the cluster wants no certificate there. */
 export function Release({ certificate, onReleased }: { certificate: Certificate; onReleased: () => void }) {
-  const queries = useQueryClient()
   const [opened, setOpened] = useState(false)
   const cannotWrite = useDisabledReason('certificates:write')
   const { node, port, shared, observed, servers } = certificate
@@ -23,7 +20,6 @@ export function Release({ certificate, onReleased }: { certificate: Certificate;
     await unwrap(api.POST('/v1/certificates/release', { body: { node, port } }))
     notifySuccess(`The cluster no longer installs the certificate of ${target}.`)
     onReleased()
-    await queries.invalidateQueries({ queryKey: keys.all('certificates') })
   }
   return (
     <>

@@ -1,15 +1,16 @@
 import { Radio, Select, Textarea, TextInput } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MadeJoinToken } from '../../api/types'
 import { useMissingMachines } from '../../components/alerts/enrolment'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useScheduleNames, withStandardSchedules } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { JoinCommand } from '../../components/nodes/JoinCommand'
 import { newObject } from '../../components/page/search'
 import { clusterOrigin } from '../../components/sesam/origin'
@@ -53,7 +54,6 @@ function useExists(name: string): boolean {
 }
 
 function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) {
-  const queries = useQueryClient()
   const form = useDraft(`machines/${given || 'new'}`, { ...emptyMachine, name: given })
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
@@ -64,17 +64,13 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
   const isNew = !exists && !again
   const client = isNew ? draft.name.trim() : given
   const noPaths = isNew && draft.only && lines(draft.paths).length === 0
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     setSubmitted(true)
     if (client === '' || noPaths) return
-    void send(async (requestKey) => {
+    void send(async () => {
       const params = { path: { client } }
       const body = { ...(isNew && enrolmentOf(draft)), ...(again && { again }), zone }
-      const created = await unwrap(
-        api.POST('/v1/clients/{client}/enroll', { params, body, headers: { 'Bcm-Request-Id': requestKey } }),
-      )
-      await queries.invalidateQueries({ queryKey: keys.all('join-tokens') })
+      const created = await unwrap(api.POST('/v1/clients/{client}/enroll', { params, body }))
       form.forget()
       setToken(created)
     })
@@ -94,7 +90,7 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
   }
   return (
     <ServerChoice offered={given === ''} onClose={onClose}>
-      <form className="dialog form" onSubmit={submit} noValidate>
+      <ChangeForm name="add-machine" className="dialog form" onSubmit={submit}>
         <p>
           You get a line to paste on the machine. Its agent then backs up its files, and no other machine needs access
           to them.
@@ -126,15 +122,8 @@ function Form({ given, onClose }: { given: string; onClose: Props['onClose'] }) 
             />
           </>
         )}
-        <FormFoot
-          submitLabel="Show command"
-          busy={busy}
-          problem={problem}
-          fields={['name', 'paths', 'task.paths']}
-          draft={form}
-          onCancel={() => onClose()}
-        />
-      </form>
+        <FormFoot submitLabel="Show command" busy={busy} problem={problem} draft={form} onCancel={() => onClose()} />
+      </ChangeForm>
     </ServerChoice>
   )
 }

@@ -1,17 +1,18 @@
 import { Select, Textarea, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput, CheckedLines } from '../../components/form/CheckedInput'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
+import { labelPairs, optional, wholeNumber } from '../../components/form/checks'
 import type { Edit } from '../../components/form/edit'
 import { Fold } from '../../components/form/Fold'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useRepositoryNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { isRemote } from '../../components/sesam/origin'
 import { limitProblem } from '../../text/format'
@@ -44,8 +45,6 @@ export function ClientFormDrawer({ client, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'address', 'labels', 'folders', 'copies', 'stripes', 'parallel', 'repository', 'quota']
-
 const fieldTexts: FieldTexts = {
   stripes: { label: 'Stripes' },
   parallel: { label: 'Parallel backups' },
@@ -72,26 +71,19 @@ function clientEdit(id: string, allowOverlap: boolean): Edit<Draft, Client, Clie
 }
 
 function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] }) {
-  const queries = useQueryClient()
   const form = useDraft(`clients/${client?.id ?? 'new'}`, () => (client ? draftOf(client) : emptyDraft))
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
   const { busy, problem, send } = useSend()
   const name = draft.name.trim()
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     setSubmitted(true)
-    if (name === '' || (draft.repository === '' && limitProblem(draft.quota))) return
-    void send(async (requestKey) => {
-      const headers = { 'Bcm-Request-Id': requestKey }
+    if (name === '') return
+    void send(async () => {
       const saved = await (client
-        ? form.save(requestKey, clientEdit(client.id, form.isConfirmed('allow_overlap')))
-        : unwrap(api.POST('/v1/clients', { body: inputOf(draft), headers })))
-      await Promise.all([
-        queries.invalidateQueries({ queryKey: keys.all('clients') }),
-        queries.invalidateQueries({ queryKey: keys.all('assignments') }),
-      ])
+        ? form.save(clientEdit(client.id, form.isConfirmed('allow_overlap')))
+        : unwrap(api.POST('/v1/clients', { body: inputOf(draft) })))
       notifySuccess(`Client ${saved.name} ${client ? 'updated' : 'created'}.`)
       form.forget()
       onClose(saved.name)
@@ -100,7 +92,7 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
 
   const errors = problem?.fields ?? {}
   return (
-    <form onSubmit={submit} className="dialog form" noValidate>
+    <ChangeForm name="client" onSubmit={submit} className="dialog form">
       <TextInput
         label="Name"
         value={draft.name}
@@ -120,33 +112,35 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         spellCheck={false}
       />
       <div className="form-row">
-        <TextInput
+        <CheckedInput
           label="Copies"
           description="1 to 8 storages"
           inputMode="numeric"
           value={draft.copies}
-          onChange={(e) => set({ copies: e.currentTarget.value.replace(/\D/g, '') })}
+          check={wholeNumber(1, 8)}
+          onChange={(text) => set({ copies: text })}
           error={errors.copies}
         />
-        <TextInput
+        <CheckedInput
           label="Parallel backups"
           description="Empty for no limit"
           inputMode="numeric"
           value={draft.parallel}
-          onChange={(e) => set({ parallel: e.currentTarget.value.replace(/\D/g, '') })}
+          check={optional(wholeNumber(0))}
+          onChange={(text) => set({ parallel: text })}
           error={errors.parallel}
         />
       </div>
       {!client && <Repository draft={draft} set={set} errors={errors} />}
-      <Textarea
+      <CheckedLines
         label="Labels"
         description="key=value, one per line"
         rows={2}
         classNames={{ input: 'mono-input' }}
         value={draft.labels}
-        onChange={(e) => set({ labels: e.currentTarget.value })}
+        check={labelPairs}
+        onChange={(text) => set({ labels: text })}
         error={errors.labels}
-        spellCheck={false}
       />
       {client?.node === '' && (
         <Textarea
@@ -165,17 +159,19 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         <PlacementFields title="Storages" place={draft.storages} onChange={(storages) => set({ storages })} />
         <TextInput
           label="Spread copies by"
+          error={errors.spread}
           placeholder="site, or label:rack"
           value={draft.spread}
           onChange={(e) => set({ spread: e.currentTarget.value })}
           spellCheck={false}
         />
-        <TextInput
+        <CheckedInput
           label="Stripes"
           description="Storages to which a backup writes at once. With one copy, the loss of any of them damages it."
           inputMode="numeric"
           value={draft.stripes}
-          onChange={(e) => set({ stripes: e.currentTarget.value.replace(/\D/g, '') })}
+          check={wholeNumber(1)}
+          onChange={(text) => set({ stripes: text })}
           error={errors.stripes}
         />
       </Fold>
@@ -183,12 +179,11 @@ function Form({ client, onClose }: { client?: Client; onClose: Props['onClose'] 
         submitLabel={client ? 'Save' : 'Create client'}
         busy={busy}
         problem={problem}
-        fields={fields}
         draft={form}
         texts={fieldTexts}
         onCancel={() => onClose()}
       />
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -222,13 +217,14 @@ function Repository({
         searchable
       />
       {draft.repository === '' && (
-        <TextInput
+        <CheckedInput
           label="Quota in GiB"
           description="For each copy. Empty for no limit."
           inputMode="decimal"
           value={draft.quota}
-          onChange={(e) => set({ quota: e.currentTarget.value })}
-          error={limitProblem(draft.quota) ?? errors.quota}
+          check={limitProblem}
+          onChange={(text) => set({ quota: text })}
+          error={errors.quota}
         />
       )}
     </>
@@ -256,14 +252,14 @@ function PlacementFields({
           onChange={(e) => onChange({ ...place, sites: e.currentTarget.value })}
           spellCheck={false}
         />
-        <Textarea
+        <CheckedLines
           label="Required labels"
           description="key=value, one per line"
           rows={2}
           classNames={{ input: 'mono-input' }}
           value={place.labels}
-          onChange={(e) => onChange({ ...place, labels: e.currentTarget.value })}
-          spellCheck={false}
+          check={labelPairs}
+          onChange={(text) => onChange({ ...place, labels: text })}
         />
       </div>
     </fieldset>

@@ -16,7 +16,7 @@ import { isRemote, qualifiedName, refOf } from '../../components/sesam/origin'
 import { useCannotChange } from '../../components/sesam/servers'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
-import { timeOfDay } from '../../text/format'
+import { dateAndMinute } from '../../text/format'
 import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 
@@ -26,7 +26,7 @@ function filterOf(client: Client) {
 }
 
 function useTasksOf(client: Client) {
-  const query = { ...filterOf(client), sort: 'name', limit: 50 }
+  const query = { ...filterOf(client), sort: 'name', limit: 1000 }
   return useQuery({
     queryKey: keys.top('tasks', query),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
@@ -68,16 +68,6 @@ export function RestoreButton({ client }: { client: Client }) {
 export function TasksCard({ client }: { client: Client }) {
   const canCreate = !useCannotChange(client.origin) && !client.lost
   const tasks = useTasksOf(client)
-  const query = { client: [client.name] }
-  const upcoming = useQuery({
-    queryKey: keys.top('upcoming', query),
-    queryFn: () => unwrap(api.GET('/v1/upcoming', { params: { query } })),
-    enabled: !isRemote(client),
-  }).data?.items
-  const nextText = (name: string) => {
-    const at = upcoming?.find(({ task }) => task === name)?.at
-    return at ? `, next at ${timeOfDay(at).slice(0, 5)}` : ''
-  }
   const create = (
     <Link to="/tasks" search={{ edit: newObject, of: qualifiedName(client) }}>
       Create task
@@ -94,7 +84,7 @@ export function TasksCard({ client }: { client: Client }) {
             </Link>
             <span className="cell-muted">
               {task.enabled ? task.schedule || 'manual' : 'disabled'}
-              {nextText(task.name)}
+              {task.next_at && `, next on ${dateAndMinute(Date.parse(task.next_at))}`}
             </span>
             {isRemote(task) ? (
               <TaskVerdict client={client} task={task} />

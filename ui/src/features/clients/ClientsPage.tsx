@@ -3,6 +3,7 @@ import { useMemo, useState } from 'react'
 import { useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason, useRight } from '../../api/session'
+import { limitName } from '../../components/access/LimitFields'
 import { useProtection } from '../../components/alerts/protection'
 import { useRepositoryNames } from '../../components/form/names'
 import { IconPlus } from '../../components/icons'
@@ -10,6 +11,7 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilter, useLabelsOf } from '../../components/list/labels'
+import { useSelection } from '../../components/list/useSelection'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -32,8 +34,6 @@ import './clients.css'
 /** The list by protection has no repositories to filter by. */
 const withoutProtection = { status: [], sort: 'name' }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Lists the clients with their protection. */
 export function ClientsPage() {
   const [search, setSearch] = useSearchState(clientSearch)
@@ -47,10 +47,10 @@ export function ClientsPage() {
   const columns = useMemo(() => columnsFor(list.rows), [list.rows])
   const counts = useProtection(origin).data?.by_status
   useProtectionUpdates()
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('clients', list)
   const [clientsToRemove, setClientsToRemove] = useState<ClientRow[]>([])
-  const [clientsToLabel, setClientsToLabel] = useState<string[]>([])
-  const chosen = list.rows.filter((client) => selected.has(client.id))
+  const [clientsToLabel, setClientsToLabel] = useState<ClientRow[]>([])
+  const chosen = selection.rows
   const navigate = useNavigate()
   const cannotAddGroup = useDisabledReason('groups:write')
   const cannotWrite = useDisabledReason('data:write')
@@ -122,8 +122,7 @@ export function ClientsPage() {
           nameOf={(client) => client.name}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           isReadOnly={isRemote}
           onOpen={(client) => openClient(refOf(client))}
           filtered={filtered}
@@ -139,14 +138,12 @@ export function ClientsPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction onClick={() => setClientsToLabel(chosen.map(({ id }) => id))} disabledReason={cannotWrite}>
+        <BulkBar selection={selection}>
+          <BulkAction onClick={() => setClientsToLabel(chosen)} disabledReason={cannotWrite}>
             Label…
           </BulkAction>
           <BulkAction
-            onClick={() =>
-              void navigate({ to: '/groups', search: { edit: newObject, desk: chosen.map(({ name }) => name) } })
-            }
+            onClick={() => void navigate({ to: '/groups', search: { edit: newObject, desk: chosen.map(limitName) } })}
             disabledReason={cannotAddGroup}
           >
             Create a help desk…
@@ -158,12 +155,8 @@ export function ClientsPage() {
       </div>
       <ClientFormDrawer client={search.edit} onClose={closeForm} />
       <AddMachine machine={search.machine} onClose={closeForm} />
-      <LabelClients clients={clientsToLabel} onClose={() => setClientsToLabel([])} />
-      <RemoveClients
-        clients={clientsToRemove}
-        onClose={() => setClientsToRemove([])}
-        onDone={(failed) => setSelected(new Set(failed))}
-      />
+      <LabelClients clients={clientsToLabel} onClose={() => setClientsToLabel([])} onDone={selection.select} />
+      <RemoveClients clients={clientsToRemove} onClose={() => setClientsToRemove([])} onDone={selection.select} />
     </Page>
   )
 }

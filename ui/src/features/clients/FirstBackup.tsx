@@ -1,14 +1,13 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { Backup } from '../../api/types'
-import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { newObject } from '../../components/page/search'
 import { isStored, progressText, titleOf, waitText } from '../../components/runs/run'
+import { runTasks } from '../../components/runs/tasks'
 import { StateBadge } from '../../components/status/StateBadge'
 import { backupLook } from '../../components/status/states'
 import { bytes, plural } from '../../text/format'
@@ -56,11 +55,9 @@ function resultText(backup: Backup): string {
 
 /** Runs the enabled tasks of a client, or leads to the form for its first task. */
 function StartFirstBackup({ client }: { client: string }) {
-  const queries = useQueryClient()
   const cannotRun = useDisabledReason('backups:run')
-  const { busy, problem, send } = useSend()
 
-  const query = { client: [client], origin: ['cluster'], enabled: ['true'], sort: 'name', limit: 50 }
+  const query = { client: [client], origin: ['cluster'], enabled: ['true'], sort: 'name', limit: 1000 }
   const tasks = useQuery({
     queryKey: keys.top('tasks', query),
     queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
@@ -78,15 +75,6 @@ function StartFirstBackup({ client }: { client: string }) {
     )
   }
 
-  const run = async (requestKey: string) => {
-    for (const { id } of tasks) {
-      await unwrap(
-        api.POST('/v1/backups', { body: { task: id }, headers: { 'Bcm-Request-Id': `${requestKey}-${id}` } }),
-      )
-    }
-    await queries.invalidateQueries({ queryKey: keys.all('backups') })
-  }
-
   const schedule = tasks.find((task) => task.schedule)?.schedule
   return (
     <>
@@ -94,9 +82,8 @@ function StartFirstBackup({ client }: { client: string }) {
         Its agent has made no backup yet.{' '}
         {schedule ? `Start the first one now, or wait for the schedule ${schedule}.` : 'No schedule starts one.'}
       </p>
-      {problem && <ErrorPanel problem={problem} />}
       <div className="drawer-actions">
-        <Action variant="filled" loading={busy} onClick={() => void send(run)} disabledReason={cannotRun}>
+        <Action variant="filled" send={() => runTasks(tasks)} disabledReason={cannotRun}>
           Start the first backup
         </Action>
       </div>

@@ -1,32 +1,34 @@
-import { Textarea } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { type Named, sendEach } from '../../components/change/sendEach'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ObjectList } from '../../components/dialog/ObjectList'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedLines } from '../../components/form/CheckedInput'
+import { labelNames, labelPairs } from '../../components/form/checks'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
-import { runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
 import { changedLabels } from '../../text/lines'
 
 interface Props {
-  /** Their ids; none when the dialog is closed. */
-  clients: string[]
+  /** None when the dialog is closed. */
+  clients: Named[]
   onClose: () => void
+  /** Called with the ids that could not be changed. */
+  onDone: (failed: string[]) => void
 }
 
 /** Adds labels to many clients, or removes some. */
-export function LabelClients({ clients, onClose }: Props) {
+export function LabelClients({ clients, onClose, onDone }: Props) {
   return (
     <Modal opened={clients.length > 0} onClose={onClose} title={`Label ${plural(clients.length, 'client')}`}>
-      {clients.length > 0 && <Form clients={clients} onClose={onClose} />}
+      {clients.length > 0 && <Form clients={clients} onClose={onClose} onDone={onDone} />}
     </Modal>
   )
 }
 
-function Form({ clients, onClose }: Props) {
-  const queries = useQueryClient()
+function Form({ clients, onClose, onDone }: Props) {
   const [added, setAdded] = useState('')
   const [removed, setRemoved] = useState('')
   const { busy, problem, send } = useSend()
@@ -38,30 +40,30 @@ function Form({ clients, onClose }: Props) {
     await unwrap(api.PATCH('/v1/clients/{client}', { params, body, headers: { 'If-Match': `"${index}"` } }))
   }
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async () => {
-      const failed = await runForEach(clients, (n) => `${plural(n, 'client')} changed.`, label)
-      for (const noun of ['clients', 'protection'] as const)
-        void queries.invalidateQueries({ queryKey: keys.all(noun) })
+  const submit = () =>
+    send(async () => {
+      const failed = await sendEach(clients, (n) => `${plural(n, 'client')} changed.`, label)
+      onDone(failed)
       if (failed.length === 0) onClose()
     })
-  }
 
   return (
-    <form onSubmit={submit} className="dialog form">
-      <Textarea
+    <ChangeForm name="label-clients" onSubmit={submit} className="dialog form">
+      <ObjectList objects={clients} />
+      <CheckedLines
         label="Add labels"
         description="name=value, one per line. Groups that are limited to a label gain access."
         value={added}
-        onChange={(event) => setAdded(event.currentTarget.value)}
+        check={labelPairs}
+        onChange={(text) => setAdded(text)}
         data-autofocus
       />
-      <Textarea
+      <CheckedLines
         label="Remove labels"
         description="Their names"
         value={removed}
-        onChange={(event) => setRemoved(event.currentTarget.value)}
+        check={labelNames}
+        onChange={(text) => setRemoved(text)}
       />
       <FormFoot
         submitLabel="Save"
@@ -70,6 +72,6 @@ function Form({ clients, onClose }: Props) {
         problem={problem}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

@@ -1,7 +1,5 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Client } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
@@ -9,14 +7,12 @@ import { Action } from '../../components/page/Action'
 
 /** Button that gives a client a new repository, after a confirmation. */
 export function NewRepository({ client }: { client: Client }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('data:write')
   const [opened, setOpened] = useState(false)
 
   const confirm = async () => {
     const params = { path: { client: client.id } }
     await unwrap(api.PATCH('/v1/clients/{client}', { params, body: { new_repository: true } }))
-    await queries.invalidateQueries({ queryKey: keys.one('clients', client.name) })
   }
 
   return (

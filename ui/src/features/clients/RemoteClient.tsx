@@ -22,7 +22,6 @@ import { RetireButton } from './RetireButton'
 
 /** The buttons for a client of a SEP sesam server, with their dialogs. */
 export function RemoteActions({ client }: { client: Client }) {
-  const queries = useQueryClient()
   const navigate = useNavigate()
   const canRun = useRight('backups:run') && !client.retired
   const cannotChange = useCannotChange(client.origin) ?? (client.lost ? `${client.origin} has lost it.` : undefined)
@@ -33,7 +32,6 @@ export function RemoteActions({ client }: { client: Client }) {
   const owner = client.move && ['moved', 'done'].includes(client.move.status) ? client.move.to : client.origin
   const toggle = async () => {
     await unwrap(api.PATCH('/v1/clients/{client}', { params: { path: { client: client.id } }, body: { enabled } }))
-    void queries.invalidateQueries()
   }
 
   return (

@@ -1,11 +1,10 @@
 import { Autocomplete, Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, type ReactNode, useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Client } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { serverOption, useManagedServers, useObjectNames } from '../../components/sesam/servers'
 
@@ -41,27 +40,22 @@ export function ServerChoice({ offered, children, onClose }: Props & { offered: 
 
 /** Form to create a client on a SEP sesam server, or to change its location. */
 export function RemoteClientForm({ server, client, onClose }: Props & { server: string; client?: Client }) {
-  const queries = useQueryClient()
   const [name, setName] = useState(client?.name ?? '')
   const [location, setLocation] = useState(client?.location ?? '')
   const { busy, problem, send } = useSend()
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const headers = { 'Bcm-Request-Id': requestKey }
+  const submit = () =>
+    send(async () => {
       const body = { location: location.trim() }
       const saved = await (client
-        ? unwrap(api.PATCH('/v1/clients/{client}', { params: { path: { client: client.id } }, body, headers }))
-        : unwrap(api.POST('/v1/clients', { body: { ...body, name: name.trim(), server }, headers })))
-      await queries.invalidateQueries({ queryKey: keys.all('clients') })
+        ? unwrap(api.PATCH('/v1/clients/{client}', { params: { path: { client: client.id } }, body }))
+        : unwrap(api.POST('/v1/clients', { body: { ...body, name: name.trim(), server } })))
       notifySuccess(`Client ${saved.name} ${client ? 'updated' : 'created'} on ${server}.`)
       onClose(saved.id)
     })
-  }
 
   return (
-    <form onSubmit={submit} className="dialog form" noValidate>
+    <ChangeForm name="remote-client" onSubmit={submit} className="dialog form">
       <TextInput
         label="Name"
         description="The host name by which the server reaches the client."
@@ -86,9 +80,8 @@ export function RemoteClientForm({ server, client, onClose }: Props & { server: 
         busy={busy}
         disabled={client ? location === (client.location ?? '') : name.trim() === ''}
         problem={problem}
-        fields={['name', 'location']}
         onCancel={() => onClose()}
       />
-    </form>
+    </ChangeForm>
   )
 }

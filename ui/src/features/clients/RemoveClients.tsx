@@ -12,7 +12,6 @@ export function RemoveClients({
 }: { clients: DialogProps['objects'] } & Pick<DialogProps, 'onClose' | 'onDone'>) {
   return (
     <RemoveDialog
-      noun="clients"
       singularNoun="client"
       objects={clients}
       remove={(client) => unwrap(api.DELETE('/v1/clients/{client}', { params: { path: { client } } }))}

@@ -1,7 +1,5 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Client } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
@@ -9,7 +7,6 @@ import { Action } from '../../components/page/Action'
 
 /** Retires a client of a SEP sesam server, or ends that. The cluster's own clients have this in their form. */
 export function RetireButton({ client }: { client: Client }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('data:write')
   const [opened, setOpened] = useState(false)
   const retired = !client.retired
@@ -17,8 +14,6 @@ export function RetireButton({ client }: { client: Client }) {
 
   const confirm = async () => {
     await unwrap(api.PATCH('/v1/clients/{client}', { params: { path: { client: client.id } }, body: { retired } }))
-    for (const noun of ['clients', 'protection', 'alerts'] as const)
-      void queries.invalidateQueries({ queryKey: keys.all(noun) })
   }
 
   return (

@@ -1,13 +1,10 @@
 import { api, unwrap } from '../../api/client'
+import { allPages } from '../../api/list'
 import { asProblem } from '../../api/problem'
-import type { ClientProtection } from '../../api/types'
 import { problemText } from '../../components/alerts/protection'
 import type { ClientRow } from './listing'
 
-async function allProtections(next?: string): Promise<ClientProtection[]> {
-  const page = await unwrap(api.GET('/v1/protection', { params: { query: { limit: 1000, next } } }))
-  return page.next ? [...page.items, ...(await allProtections(page.next))] : page.items
-}
+const allProtections = () => allPages((query) => unwrap(api.GET('/v1/protection', { params: { query } })))
 
 /** Returns the columns of the list of clients for a spreadsheet. */
 export async function csvRows(clients: ClientRow[]) {

@@ -72,9 +72,9 @@ function commonFields(draft: Draft) {
     name: draft.name.trim(),
     address: draft.address.trim(),
     labels: labelsOf(draft.labels),
-    copies: Number(draft.copies) || 1,
-    stripes: Number(draft.stripes) || 1,
-    parallel: Number(draft.parallel) || 0,
+    copies: Number(draft.copies),
+    stripes: Number(draft.stripes),
+    parallel: Number(draft.parallel),
     placement: {
       spread: draft.spread.trim(),
       managers: placementOf(draft.managers),

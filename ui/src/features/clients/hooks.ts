@@ -5,6 +5,7 @@ import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import { useRight } from '../../api/session'
 import type { Assignment, ClientProtection, Page } from '../../api/types'
+import { clientQuery } from '../../components/form/names'
 import { pollInterval } from '../../components/moves/Moves'
 import { newObject } from '../../components/page/search'
 import { clusterOrigin, isRemote } from '../../components/sesam/origin'
@@ -62,8 +63,7 @@ export function useProtectionUpdates() {
 /** Returns a client by name or id. */
 export function useClient(client: string) {
   return useQuery({
-    queryKey: keys.one('clients', client),
-    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    ...clientQuery(client),
     enabled: client !== '' && client !== newObject,
     refetchInterval: ({ state: { data } }) => (data && isRemote(data) ? pollInterval([data.move]) : false),
   })

@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { publicPath } from '../../api/base'
@@ -224,12 +224,10 @@ function Members({ cluster, disabledReason, onLead, onRemove }: MembersProps) {
 }
 
 function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClose: () => void }) {
-  const queries = useQueryClient()
   const name = to && to !== 'any' ? to.name : undefined
   const confirm = async () => {
     await unwrap(api.POST('/v1/cluster/transfer-leadership', { body: name ? { to: name } : {} }))
     notifySuccess(name ? `${name} is now the leader.` : 'Leadership transferred.')
-    await queries.invalidateQueries({ queryKey: keys.cluster })
   }
   return (
     <ConfirmTyped
@@ -246,12 +244,9 @@ function TransferDialog({ to, onClose }: { to: Member | 'any' | undefined; onClo
 }
 
 function Remove({ member, onClose }: { member: Member | undefined; onClose: () => void }) {
-  const queries = useQueryClient()
   const confirm = async () => {
     await unwrap(api.DELETE('/v1/cluster/members/{member}', { params: { path: { member: member!.id } } }))
     notifySuccess(`${member!.name} removed from the cluster.`)
-    await queries.invalidateQueries({ queryKey: keys.cluster })
-    void queries.invalidateQueries({ queryKey: keys.all('nodes') })
   }
   return (
     <ConfirmTyped

@@ -1,18 +1,20 @@
-import { Checkbox, NumberInput, Textarea, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
+import { Checkbox, Textarea, TextInput } from '@mantine/core'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Group } from '../../api/types'
 import { LimitFields, limitDraft, limitInput } from '../../components/access/LimitFields'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { wholeNumber } from '../../components/form/checks'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
-import { notifySuccess } from '../../components/page/notify'
+import { plural } from '../../text/format'
 import { changedFields, lines } from '../../text/lines'
+import { reportGroupChange } from './change'
 import { Matrix } from './Matrix'
+import { Members } from './Members'
 
 interface Props {
   /** The group to edit, or "new". The dialog is open while this is set. */
@@ -32,8 +34,6 @@ export function GroupForm({ group, desk = [], onClose }: Props) {
   )
 }
 
-const fields = ['name', 'description', 'rank', 'rights', 'external', 'claims'] as const
-
 /** Converts a group to form fields. */
 function draftOf(group: Group | undefined) {
   const {
@@ -48,7 +48,7 @@ function draftOf(group: Group | undefined) {
   return {
     name,
     description,
-    rank,
+    rank: String(rank),
     rights,
     external: external.join('\n'),
     claims: claims.join('\n'),
@@ -64,7 +64,7 @@ function inputOf(draft: Draft) {
   return {
     name: name.trim(),
     description: description.trim(),
-    rank,
+    rank: Number(rank),
     rights,
     external: lines(external),
     claims: lines(claims),
@@ -91,11 +91,10 @@ const fieldTexts = { external: { label: 'External groups' } }
 function helpDesk(clients: string[]): Partial<Draft> {
   if (clients.length === 0) return {}
   const rights = ['backups:read', 'backups:restore', 'data:read']
-  return { name: 'Help desk', rank: 30, rights, all_clients: false, clients, download: false }
+  return { name: 'Help desk', rank: '30', rights, all_clients: false, clients, download: false }
 }
 
 function Body({ group, desk, onClose }: { group: Group | undefined; desk: string[]; onClose: () => void }) {
-  const queries = useQueryClient()
   const form = useDraft(`groups/${group?.id ?? 'new'}${desk.join()}`, () => ({
     ...draftOf(group),
     ...helpDesk(group ? [] : desk),
@@ -103,22 +102,22 @@ function Body({ group, desk, onClose }: { group: Group | undefined; desk: string
   const { name, description, rank, rights, external } = form.values
   const isPredefined = group?.predefined === true
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const headers = { 'Bcm-Request-Id': requestKey }
+  const submit = () =>
+    send(async () => {
       const saved = await (group
-        ? form.save(requestKey, groupEdit(group.id))
-        : unwrap(api.POST('/v1/groups', { body: inputOf(form.values), headers })))
-      await queries.invalidateQueries({ queryKey: keys.all('groups') })
-      notifySuccess(`Group ${saved.name} ${group ? 'updated' : 'created'}.`)
+        ? form.save(groupEdit(group.id))
+        : unwrap(api.POST('/v1/groups', { body: inputOf(form.values) })))
+      reportGroupChange(`Group ${saved.name} ${group ? 'updated' : 'created'}.`, saved)
       form.forget()
       onClose()
     })
-  }
+  const becomesLimited = group?.all_clients && !form.values.all_clients
+  const endsOn = becomesLimited
+    ? group.accounts.filter(({ state }) => state === 'linked').map(({ server }) => server)
+    : []
   const hasAllRights = rights.includes('*')
   return (
-    <form className="dialog form" onSubmit={submit} noValidate>
+    <ChangeForm name="group" className="dialog form" onSubmit={submit}>
       {!isPredefined && (
         <>
           <TextInput
@@ -144,16 +143,16 @@ function Body({ group, desk, onClose }: { group: Group | undefined; desk: string
           />
           <Matrix rights={rights} onChange={(rights) => form.set({ rights })} />
           {problem?.fields.rights && <p className="form-error">{problem.fields.rights}</p>}
-          <LimitFields values={form.values} set={form.set} />
-          <NumberInput
+          <LimitFields values={form.values} set={form.set} errors={problem?.fields} />
+          {endsOn.length > 0 && <EndOnServers group={group!} servers={endsOn} />}
+          <CheckedInput
             label="Rank"
             description="0 to 100. Members can’t change users of a higher rank."
-            min={0}
-            max={100}
+            inputMode="numeric"
             value={rank}
-            onChange={(value) => form.set({ rank: Number(value) || 0 })}
+            check={wholeNumber(0, 100)}
+            onChange={(rank) => form.set({ rank })}
             error={problem?.fields.rank}
-            hideControls
           />
         </>
       )}
@@ -186,15 +185,29 @@ function Body({ group, desk, onClose }: { group: Group | undefined; desk: string
       />
       <p className="cell-muted">You can’t grant more rights than you have.</p>
       <FormFoot
-        submitLabel={group ? 'Save' : 'Create'}
+        submitLabel={
+          endsOn.length > 0 ? `Save, and end it on ${plural(endsOn.length, 'server')}` : group ? 'Save' : 'Create'
+        }
+        danger={endsOn.length > 0}
         busy={busy}
         disabled={name.trim() === ''}
         problem={problem}
-        fields={fields}
         draft={form}
         texts={fieldTexts}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
+  )
+}
+
+function EndOnServers({ group, servers }: { group: Group; servers: string[] }) {
+  return (
+    <div className="drawer-reason" role="alert">
+      <p>
+        SEP sesam servers can’t limit a group. It ends on {servers.join(', ')}, and these users lose what it gives them
+        there:
+      </p>
+      <Members group={group} />
+    </div>
   )
 }

@@ -1,14 +1,15 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
-import { keys } from '../../api/queries'
+import { objectQuery } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Group } from '../../api/types'
 import { AccessCheck } from '../../components/access/AccessCheck'
 import { limitSummary } from '../../components/access/LimitFields'
+import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { RemoveDialog } from '../../components/dialog/RemoveDialog'
 import { useServerNames } from '../../components/form/names'
@@ -19,7 +20,6 @@ import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
-import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
@@ -37,8 +37,10 @@ import { isRemote, refOf } from '../../components/sesam/origin'
 import { StateBadge } from '../../components/status/StateBadge'
 import { switchStates } from '../../components/status/states'
 import { count, dateTime, plural } from '../../text/format'
+import { reportGroupChange } from './change'
 import { GroupForm } from './GroupForm'
 import { Matrix } from './Matrix'
+import { Members } from './Members'
 import { allRights, rightsText } from './rights'
 import { groupSearch } from './search'
 import './groups.css'
@@ -50,8 +52,12 @@ interface Params {
   sort: string
 }
 
+/** The event stream does not report changes on servers. */
+const pollInterval = (groups: Group[]) => groups.some(({ accounts }) => accounts.length > 0) && 5000
+
 const listing: Listing<Group, Params> = {
   noun: 'groups',
+  pollInterval,
   // Administrators stands for the servers' ADMIN.
   fetch: (query) => unwrap(api.GET('/v1/groups', { params: { query: { ...query, counterpart: ['false'] } } })),
   matches: (group, p) =>
@@ -230,7 +236,6 @@ export function GroupsPage() {
         }
       />
       <RemoveDialog
-        noun="groups"
         singularNoun="group"
         objects={removing}
         remove={(group) => unwrap(api.DELETE('/v1/groups/{group}', { params: { path: { group } } }))}
@@ -252,9 +257,8 @@ interface DrawerProps {
 
 function GroupDrawer({ group, onClose, onEdit, onRemove }: DrawerProps) {
   const query = useQuery({
-    queryKey: keys.one('groups', group),
-    queryFn: () => unwrap(api.GET('/v1/groups/{group}', { params: { path: { group } } })),
-    enabled: group !== '',
+    ...objectQuery('groups', group, (group) => unwrap(api.GET('/v1/groups/{group}', { params: { path: { group } } }))),
+    refetchInterval: ({ state }) => pollInterval(state.data ? [state.data] : []),
   })
   return (
     <DetailsDrawer name={group} query={query} size={560} onClose={onClose} title={(data) => data?.name ?? group}>
@@ -267,28 +271,38 @@ function GroupDrawer({ group, onClose, onEdit, onRemove }: DrawerProps) {
 
 /** Disables a group, or enables it again. */
 function EnableAction({ group }: { group: Group }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('groups:write')
   const cannotGrant = useDisabledReason('users:write')
   const superusersReason = group.id === 'superusers' ? 'Superusers can’t be disabled.' : undefined
-  const enabled = !group.enabled
-  const change = async () => {
-    const done = enabled ? 'enabled' : 'disabled'
-    try {
-      await unwrap(api.PATCH('/v1/groups/{group}', { params: { path: { group: group.id } }, body: { enabled } }))
-      notifySuccess(`Group ${group.name} ${done}.`)
-    } catch (thrown) {
-      notifyError(`Group ${group.name} was not ${done}`, thrown)
-    }
-    await queries.invalidateQueries({ queryKey: keys.all('groups') })
+  const [asking, setAsking] = useState(false)
+  const change = async (enabled: boolean) => {
+    const params = { path: { group: group.id } }
+    const saved = await unwrap(api.PATCH('/v1/groups/{group}', { params, body: { enabled } }))
+    reportGroupChange(`Group ${group.name} ${enabled ? 'enabled' : 'disabled'}.`, saved)
   }
+  const servers = group.accounts.filter(({ managed }) => managed).map(({ server }) => server)
+
   return (
-    <Action
-      onClick={() => void change()}
-      disabledReason={superusersReason ?? cannotWrite ?? (enabled ? cannotGrant : undefined)}
-    >
-      {enabled ? 'Enable' : 'Disable'}
-    </Action>
+    <>
+      <Action
+        {...(group.enabled ? { onClick: () => setAsking(true) } : { send: () => change(true) })}
+        disabledReason={cannotWrite ?? (group.enabled ? superusersReason : cannotGrant)}
+      >
+        {group.enabled ? 'Disable…' : 'Enable'}
+      </Action>
+      <ConfirmTyped
+        opened={asking}
+        onClose={() => setAsking(false)}
+        title={`Disable ${group.name}?`}
+        phrase={group.members > 0 || servers.length > 0 ? group.name : undefined}
+        confirmLabel="Disable"
+        onConfirm={() => change(false)}
+      >
+        <p>Its members lose the rights and the access that it gives them.</p>
+        <Members group={group} />
+        {servers.length > 0 && <p>It is also disabled on {servers.join(', ')}, for all accounts that have it there.</p>}
+      </ConfirmTyped>
+    </>
   )
 }
 
@@ -310,7 +324,7 @@ function Body({ group, onEdit, onRemove }: { group: Group } & Pick<DrawerProps, 
           variant="subtle"
           color="danger"
           onClick={() => onRemove(group)}
-          disabledReason={predefinedReason ?? hasMembersReason ?? cannotWrite}
+          disabledReason={cannotWrite ?? predefinedReason ?? hasMembersReason}
         >
           Remove…
         </Action>

@@ -1,19 +1,21 @@
-import { Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
+import { Select } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { optional, wholeNumber } from '../../components/form/checks'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useNodeNames, useTaskNames } from '../../components/form/names'
+import { allTasks, useNodeNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { useNow } from '../../components/hooks'
 import { ConditionNote } from '../../components/runs/BackupView'
 import { passedOverText, useNewestBackup } from '../../components/runs/newest'
 import { ReadersInput } from '../../components/runs/ReadersInput'
-import { readersBody, readersProblem } from '../../components/runs/readers'
+import { readersBody } from '../../components/runs/readers'
+import { ownedByCluster } from '../../components/sesam/origin'
 import { bytes, relativeTime } from '../../text/format'
 
 interface Props {
@@ -37,9 +39,8 @@ export function CheckDialog({ kind, opened, onClose }: Props) {
 }
 
 function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
-  const queries = useQueryClient()
   const navigate = useNavigate()
-  const tasks = useTaskNames()
+  const tasks = ownedByCluster(useQuery(allTasks).data ?? [])
   const nodes = useNodeNames()
   const now = useNow()
   const form = useDraft(`${kind}/new`, { task: '', node: '', size: '', readers: '' })
@@ -47,13 +48,11 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
   const { backup, passedOver, isKnown } = useNewestBackup({ task: [task] }, task !== '')
   const { busy, problem, send } = useSend()
   const drill = kind === 'drills'
-  const badReaders = readersProblem(readers)
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (!backup || badReaders) return
-    void send(async (requestKey) => {
-      const rest = { params: { path: { backup: backup.id } }, headers: { 'Bcm-Request-Id': requestKey } }
+  const submit = () => {
+    if (!backup) return
+    void send(async () => {
+      const rest = { params: { path: { backup: backup.id } } }
       const where = node === '' ? {} : { node }
       const n = Number(size) || undefined
       const job = drill
@@ -64,7 +63,6 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
               body: { ...where, ...(n && { percent: n }), ...readersBody(readers) },
             }),
           )
-      await queries.invalidateQueries({ queryKey: keys.all(kind) })
       form.forget()
       onClose()
       await navigate({ to: drill ? '/drills' : '/verifications', search: { job: job.id } })
@@ -72,7 +70,7 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
   }
 
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="jobs-check" className="dialog" onSubmit={submit}>
       <Select
         label="Task"
         description={
@@ -84,7 +82,8 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         }
         inputWrapperOrder={['label', 'input', 'description']}
         placeholder="Choose a task"
-        data={tasks.map((t) => t.value)}
+        data={tasks.map(({ id, name }) => ({ value: id, label: name }))}
+        limit={200}
         value={task || null}
         onChange={(value) => form.set({ task: value ?? '' })}
         searchable
@@ -102,12 +101,13 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
         clearButtonProps={{ 'aria-label': 'Any backup manager' }}
         error={problem?.fields.node}
       />
-      <TextInput
+      <CheckedInput
         label={drill ? 'Number of files' : 'Share of the data to read (%)'}
         placeholder={drill ? 'Default from the settings' : '100'}
         inputMode="numeric"
         value={size}
-        onChange={(e) => form.set({ size: e.currentTarget.value.replace(/\D/g, '') })}
+        check={optional(drill ? wholeNumber(1) : wholeNumber(1, 100))}
+        onChange={(text) => form.set({ size: text })}
         error={problem?.fields[drill ? 'files' : 'percent']}
       />
       {!drill && (
@@ -115,18 +115,17 @@ function Body({ kind, onClose }: Pick<Props, 'kind' | 'onClose'>) {
           description="Backup managers that read the data together."
           value={readers}
           onChange={(text) => form.set({ readers: text })}
-          error={badReaders ?? problem?.fields.readers}
+          error={problem?.fields.readers}
         />
       )}
       <FormFoot
         submitLabel={drill ? 'Run drill' : 'Verify'}
         busy={busy}
-        disabled={!backup || badReaders !== undefined}
+        disabled={!backup}
         problem={problem}
-        fields={['node', 'files', 'percent', 'readers']}
         draft={form}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

@@ -1,18 +1,19 @@
-import { type ReactNode, useMemo, useState } from 'react'
+import { type ReactNode, useMemo } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, useList } from '../../api/list'
 import { useDisabledReason } from '../../api/session'
 import type { Job } from '../../api/types'
+import { sendEach } from '../../components/change/sendEach'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { useNodeNames } from '../../components/form/names'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import type { Column } from '../../components/list/column'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { runForEach } from '../../components/page/notify'
+import { useSelection } from '../../components/list/useSelection'
 import { useSearchState } from '../../components/page/useSearchState'
 import { JobBadge, JobFacts, JobState } from '../../components/runs/JobView'
-import { kindText, useCancelJob, useJob } from '../../components/runs/jobs'
+import { cancelJob, kindText, useJob } from '../../components/runs/jobs'
 import { isActive } from '../../components/runs/run'
 import { UndoRestore } from '../../components/runs/UndoRestore'
 import { lookOf, runStates } from '../../components/status/states'
@@ -51,7 +52,6 @@ const listings = {
   verifications: listingOf('verifications'),
   drills: listingOf('drills'),
 }
-const noSelection: ReadonlySet<string> = new Set()
 
 interface Props {
   noun: Noun
@@ -67,20 +67,17 @@ export function JobList({ noun, singularNoun, columns, empty }: Props) {
   const { q, status, node, backup, sort } = search
   const params = useMemo(() => ({ q: q || undefined, status, node, backup, sort }), [q, status, node, backup, sort])
   const list = useList(listings[noun], params)
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection(noun, list)
   const disabledReason = useDisabledReason(noun === 'restores' ? 'backups:restore' : 'backups:run')
-  const cancel = useCancelJob()
   const filtered = q !== '' || [status, node, backup].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', status: [], node: [], backup: [] })
-  const activeJobs = list.rows.filter((job) => selected.has(job.id) && isActive(job.status))
-  const stop = async () => {
-    const failed = await runForEach(
-      activeJobs.map((job) => job.id),
+  const activeJobs = selection.rows.filter((job) => isActive(job.status))
+  const stop = () =>
+    sendEach(
+      activeJobs.map(({ id }) => ({ id, name: id })),
       (n) => `Cancelling ${plural(n, singularNoun)}.`,
-      (id) => cancel(activeJobs.find((job) => job.id === id)!),
-    )
-    setSelected(new Set(failed))
-  }
+      cancelJob,
+    ).then(selection.select)
   return (
     <div className="card card-fills">
       <FilterBar
@@ -109,21 +106,18 @@ export function JobList({ noun, singularNoun, columns, empty }: Props) {
         nameOf={(job) => `${kindText(job)} ${job.id}`}
         sort={sort}
         onSort={(field) => setSearch({ sort: field })}
-        selected={selected}
-        onSelect={setSelected}
+        selection={selection}
         onOpen={(job) => setSearch({ job: job.id }, { push: true })}
         openedId={search.job || undefined}
         filtered={filtered}
         onClear={clear}
         empty={empty}
       />
-      <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-        <BulkAction
-          onClick={() => void stop()}
-          disabledReason={activeJobs.length === 0 ? 'None of the selected jobs is running.' : disabledReason}
-        >
+      <BulkBar selection={selection}>
+        <BulkAction send={stop} only={activeJobs} disabledReason={disabledReason}>
           Cancel
         </BulkAction>
+        {activeJobs.length === 0 && <span>None is running</span>}
       </BulkBar>
       <JobDrawer noun={noun} id={search.job} onClose={() => setSearch({ job: '' }, { push: true })} />
     </div>

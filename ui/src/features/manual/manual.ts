@@ -1,6 +1,7 @@
 import { Marked } from 'marked'
 import { gfmHeadingId } from 'marked-gfm-heading-id'
 import { publicPath } from '../../api/base'
+import { type Section } from './sections'
 
 /** The pages of the manual, as they were when this version was built. */
 const sources = import.meta.glob<string>(['../../../../docs/**/*.md', '../../../../{README,CHANGELOG}.md'], {
@@ -32,4 +33,24 @@ export async function readPage(page: string): Promise<{ title: string; html: str
   })
 
   return { title: heading.replace(/^# /, ''), html: await markdown.parse(rest.join('\n')) }
+}
+
+/** Returns the sections of all pages, for the search. */
+export async function readSections(): Promise<Section[]> {
+  const forUsers = Object.keys(sources).filter((file) => /\/(start|tasks|reference)\//.test(file))
+  const names = new Set(forUsers.flatMap((file) => nameOf(file) ?? []))
+
+  return (await Promise.all([...names].map(sectionsOf))).flat()
+}
+
+async function sectionsOf(page: string): Promise<Section[]> {
+  const { title: pageTitle, html } = (await readPage(page))!
+  const sections = [{ page, pageTitle, id: '', title: pageTitle, text: pageTitle.toLowerCase() }]
+
+  for (const { tagName, id, textContent } of new DOMParser().parseFromString(html, 'text/html').body.children) {
+    if (/^H\d$/.test(tagName)) sections.push({ page, pageTitle, id, title: textContent, text: '' })
+    sections.at(-1)!.text += ` ${textContent.toLowerCase()}`
+  }
+
+  return sections
 }

@@ -1,14 +1,13 @@
 import { Checkbox, PasswordInput, Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useSesamAgents } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { bodyOf, fetchCertificate, type PresentedCertificate, type ServerDraft } from './certificate'
 import { Trust } from './Trust'
@@ -37,7 +36,6 @@ const empty: ServerDraft = { name: '', address: '', user: '', password: '', via:
 const fields = ['name', 'address', 'user', 'password', 'via', 'site'] as const
 
 function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
-  const queries = useQueryClient()
   const agents = useSesamAgents()
   const form = useDraft('nodes/new-server', empty, ['password'])
   const { values: draft, set } = form
@@ -47,22 +45,20 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
 
   const loadCertificate = () => send(async () => setPresented(await fetchCertificate(draft.address)))
   const add = (trusted: PresentedCertificate) =>
-    send(async (requestKey) => {
+    send(async () => {
       try {
         const body = { ...bodyOf(draft), fingerprint: trusted.fingerprint }
-        await unwrap(api.POST('/v1/nodes', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+        await unwrap(api.POST('/v1/nodes', { body }))
       } catch (thrown) {
         // Show the first step again, where the wrong field is.
         if (fields.some((field) => field in asProblem(thrown).fields)) setPresented(undefined)
         throw thrown
       }
-      await queries.invalidateQueries({ queryKey: keys.all('nodes') })
       notifySuccess(`${draft.name.trim()} added. It stays standalone until you let the cluster manage it.`)
       form.forget()
       onAdded(draft.name.trim())
     })
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     void (presented ? add(presented) : loadCertificate())
   }
   const textFieldProps = (field: (typeof fields)[number]) => ({
@@ -75,7 +71,7 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
 
   if (presented) {
     return (
-      <form className="dialog" onSubmit={submit}>
+      <ChangeForm name="server-certificate" className="dialog" onSubmit={submit}>
         <Trust shown={presented} />
         <FormFoot
           submitLabel="Trust and add server"
@@ -84,11 +80,11 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
           onCancel={() => setPresented(undefined)}
           cancelLabel="Back"
         />
-      </form>
+      </ChangeForm>
     )
   }
   return (
-    <form className="dialog" onSubmit={submit} noValidate>
+    <ChangeForm name="add-server" className="dialog" onSubmit={submit}>
       <TextInput
         label="Name"
         description="The name of the server in this grid."
@@ -130,10 +126,9 @@ function Body({ onClose, onAdded }: Omit<Props, 'opened'>) {
         busy={busy}
         disabled={!complete}
         problem={problem}
-        fields={fields}
         draft={form}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

@@ -1,12 +1,12 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
+import { useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { fetchCertificate, type PresentedCertificate } from './certificate'
@@ -54,27 +54,22 @@ function Compare({
   trusted: string
   onClose: () => void
 }) {
-  const queries = useQueryClient()
   const { busy, problem, send } = useSend()
   const same = shown.fingerprint === trusted
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const body = { fingerprint: shown.fingerprint }
       await unwrap(
         api.PATCH('/v1/nodes/{node}', {
           params: { path: { node: node.id } },
           body,
-          headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
-      await queries.invalidateQueries({ queryKey: keys.all('nodes') })
       notifySuccess(`New certificate of ${node.name} trusted.`)
       onClose()
     })
-  }
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="certificate" className="dialog" onSubmit={submit}>
       <Trust shown={shown}>
         {same ? (
           <p className="drawer-note">The server uses the trusted certificate.</p>
@@ -95,6 +90,6 @@ function Compare({
         onCancel={onClose}
         cancelLabel={same ? 'Close' : 'Cancel'}
       />
-    </form>
+    </ChangeForm>
   )
 }

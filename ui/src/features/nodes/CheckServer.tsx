@@ -1,10 +1,11 @@
 import { Checkbox } from '@mantine/core'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { useRight } from '../../api/session'
 import type { Node, Schemas } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { capitalise } from '../../text/format'
 
 type Feature = Schemas['CheckedFeature']
@@ -19,8 +20,7 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
   const { busy, problem, send } = useSend()
   const withStatus = (status: string) => features?.filter((feature) => feature.status === status) ?? []
   const count = (status: string) => withStatus(status).length
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     setFeatures(undefined)
     void send(async () => {
       const params = { path: { node: node.id } }
@@ -30,7 +30,7 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
   }
 
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="check-server" className="dialog" onSubmit={submit}>
       <p>The check finds out which features work with this server. Reading takes up to a minute and changes nothing.</p>
       {mayWrite && (
         <Checkbox
@@ -53,7 +53,7 @@ export function CheckServer({ node, onClose }: { node: Node; onClose: () => void
         </section>
       )}
       <FormFoot submitLabel="Run check" busy={busy} problem={problem} onCancel={onClose} cancelLabel="Close" />
-    </form>
+    </ChangeForm>
   )
 }
 

@@ -1,7 +1,5 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { machineText } from '../../components/nodes/machine'
@@ -10,7 +8,6 @@ import { notifySuccess } from '../../components/page/notify'
 
 /** Warns that a node may run on a clone, and lets the user accept that machine. */
 export function Dispute({ node, disabledReason }: { node: Node; disabledReason: string | undefined }) {
-  const queries = useQueryClient()
   const [asks, setAsks] = useState(false)
   const { machine, former_machine: former } = node
   if (!node.disputed || !machine) return null
@@ -19,7 +16,6 @@ export function Dispute({ node, disabledReason }: { node: Node; disabledReason: 
     const body = { accept_machine: machine.host }
     await unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body }))
     notifySuccess(`${machine.host} is now the machine of ${node.name}.`)
-    await queries.invalidateQueries({ queryKey: keys.all('nodes') })
   }
   return (
     <>

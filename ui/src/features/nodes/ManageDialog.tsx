@@ -1,15 +1,15 @@
 import { Radio } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import { useDisabledReason } from '../../api/session'
 import type { Node, Schemas, SyncDiff } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { AccessChanges } from '../../components/sesam/AccessChanges'
@@ -17,6 +17,7 @@ import { ObjectNotes } from '../../components/sesam/ObjectNotes'
 import { SyncSteps, Unsynced } from '../../components/sesam/SyncSteps'
 import { kindsText } from '../../components/sesam/sync'
 import { capitalise, count } from '../../text/format'
+import { policyText } from './ServerSettings'
 
 interface Props {
   /** The server. The dialog is open while this is set. */
@@ -34,49 +35,42 @@ export function ManageDialog({ node, onClose }: Props) {
 }
 
 function Body({ node, onClose }: { node: Node; onClose: () => void }) {
-  const cannotRead = useDisabledReason('users:read')
   const diff = useQuery({
     queryKey: [...keys.one('sync', node.id), 'diff'],
     queryFn: () => unwrap(api.GET('/v1/sync/{node}/diff', { params: { path: { node: node.id } } })),
     staleTime: 0,
     gcTime: 0,
-    enabled: cannotRead === undefined,
   })
-  if (cannotRead !== undefined) return <p className="cell-muted">{cannotRead}</p>
   if (diff.error) return <ErrorPanel problem={asProblem(diff.error)} onRetry={() => void diff.refetch()} />
   if (!diff.data) return <p className="cell-muted">Preparing the preview…</p>
   return <Choice node={node} diff={diff.data} onClose={onClose} />
 }
 
 function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: () => void }) {
-  const queries = useQueryClient()
   const [choice, setChoice] = useState('take-over')
   const { busy, problem, send } = useSend()
   const takeOver = choice === 'take-over'
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const body = { cluster_mode: 'managed', take_over: takeOver }
       await unwrap(
         api.PATCH('/v1/nodes/{node}', {
           params: { path: { node: node.id } },
           body,
-          headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
-      await Promise.all([
-        queries.invalidateQueries({ queryKey: keys.all('nodes') }),
-        queries.invalidateQueries({ queryKey: keys.all('sync') }),
-      ])
       notifySuccess(`The cluster now manages ${node.name}.`)
       onClose()
     })
-  }
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="manage" className="dialog" onSubmit={submit}>
       <p>
         The cluster keeps the users, groups and access lists of {node.name} in sync. Clients, tasks, schedules and
         backups on the server stay unchanged. Nothing has changed yet.
+      </p>
+      <p>
+        Later changes on the server follow its drift policy, which is in its settings.{' '}
+        <b>{policyText(node.server?.drift_policy ?? '')}.</b> The audit trail records what is undone.
       </p>
       {diff.stale && <p className="drawer-reason">The server is unreachable, so this preview may be out of date.</p>}
       <Unsynced of={diff} />
@@ -101,7 +95,7 @@ function Choice({ node, diff, onClose }: { node: Node; diff: SyncDiff; onClose: 
       {takeOver && diff.with_take_over && <TakeOver preview={diff.with_take_over} />}
       {choice === 'disable' && (diff.steps.length === 0 ? <p>No changes.</p> : <SyncSteps diff={diff} brief />)}
       <FormFoot submitLabel="Manage server" busy={busy} problem={problem} onCancel={onClose} />
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -118,15 +112,10 @@ function TakeOver({ preview: { error, people, imports, conflicts } }: { preview:
 
 /** Ends the management of a server by the cluster. */
 export function StandaloneDialog({ node, onClose }: Props) {
-  const queries = useQueryClient()
   const confirm = async () => {
     await unwrap(
       api.PATCH('/v1/nodes/{node}', { params: { path: { node: node!.id } }, body: { cluster_mode: 'standalone' } }),
     )
-    await Promise.all([
-      queries.invalidateQueries({ queryKey: keys.all('nodes') }),
-      queries.invalidateQueries({ queryKey: keys.all('sync') }),
-    ])
     notifySuccess(`${node!.name} is now standalone.`)
   }
   return (

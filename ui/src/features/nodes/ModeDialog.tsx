@@ -1,12 +1,15 @@
-import { Button, Radio } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useEffect, useState } from 'react'
+import { Radio } from '@mantine/core'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
+import { sendEach } from '../../components/change/sendEach'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
-import { runForEach } from '../../components/page/notify'
+import { ObjectList } from '../../components/dialog/ObjectList'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { FormFoot } from '../../components/form/FormFoot'
 import { capitalise, plural } from '../../text/format'
+import { DrainObstacles } from './Impact'
 import { modes } from './search'
 
 const modeDescriptions: Record<(typeof modes)[number], string> = {
@@ -17,51 +20,43 @@ const modeDescriptions: Record<(typeof modes)[number], string> = {
 
 interface Props {
   /** The nodes to change. The dialog is open while there are any. */
-  ids: string[]
-  known: Node[]
+  nodes: Node[]
   onClose: () => void
   /** Called with the ids that could not be changed. */
   onDone: (failed: string[]) => void
 }
 
 /** Sets the mode of one or several nodes. */
-export function ModeDialog({ ids, known, onClose, onDone }: Props) {
-  const singleNode = ids.length === 1 ? known.find((node) => node.id === ids[0]) : undefined
-  const title =
-    ids.length === 1 ? `Mode of ${singleNode?.name ?? 'this node'}` : `Mode of ${plural(ids.length, 'node')}`
+export function ModeDialog(props: Props) {
+  const { nodes, onClose } = props
+  const title = `Mode of ${nodes.length === 1 ? nodes[0]!.name : plural(nodes.length, 'node')}`
   return (
-    <Modal opened={ids.length > 0} onClose={onClose} title={title} size={440}>
-      {ids.length > 0 && <Body ids={ids} now={singleNode?.mode} onClose={onClose} onDone={onDone} />}
+    <Modal opened={nodes.length > 0} onClose={onClose} title={title} size={440}>
+      {nodes.length > 0 && <Body {...props} />}
     </Modal>
   )
 }
 
-function Body({
-  ids,
-  now,
-  onClose,
-  onDone,
-}: { ids: string[]; now: string | undefined } & Pick<Props, 'onClose' | 'onDone'>) {
-  const [mode, setMode] = useState(now ?? '')
-  const [busy, setBusy] = useState(false)
-  const queries = useQueryClient()
-  useEffect(() => setMode(now ?? ''), [now])
+function Body({ nodes, onClose, onDone }: Props) {
+  const present = nodes.length === 1 ? nodes[0]!.mode : ''
+  const [mode, setMode] = useState(present)
+  const { busy, problem, send } = useSend()
 
-  const submit = async (event: FormEvent) => {
-    event.preventDefault()
-    setBusy(true)
-    const failed = await runForEach(
-      ids,
-      (n) => `Mode of ${plural(n, 'node')} set to ${mode}.`,
-      (node) => unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node } }, body: { mode: mode as 'active' } })),
-    )
-    void queries.invalidateQueries({ queryKey: keys.all('nodes') })
-    onDone(failed)
-    onClose()
-  }
+  const submit = () =>
+    send(async () => {
+      const failed = await sendEach(
+        nodes,
+        (n) => `Mode of ${plural(n, 'node')} set to ${mode}.`,
+        (node) =>
+          unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node } }, body: { mode: mode as 'active' } })),
+      )
+      onDone(failed)
+      onClose()
+    })
 
   return (
-    <form onSubmit={submit} className="dialog">
+    <ChangeForm name="mode" onSubmit={submit} className="dialog">
+      {nodes.length > 1 && <ObjectList objects={nodes} />}
       <Radio.Group value={mode} onChange={setMode} aria-label="Mode">
         <div className="choices">
           {modes.map((value) => (
@@ -69,14 +64,8 @@ function Body({
           ))}
         </div>
       </Radio.Group>
-      <div className="dialog-buttons">
-        <Button variant="default" onClick={onClose}>
-          Cancel
-        </Button>
-        <Button type="submit" disabled={mode === '' || mode === now} loading={busy}>
-          Set mode
-        </Button>
-      </div>
-    </form>
+      {mode === 'draining' && <DrainObstacles nodes={nodes} />}
+      <FormFoot submitLabel="Set mode" busy={busy} disabled={mode === present} problem={problem} onCancel={onClose} />
+    </ChangeForm>
   )
 }

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { Link, Navigate } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { objectQuery } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Node } from '../../api/types'
 import { BucketLink } from '../../components/buckets/BucketLink'
@@ -34,9 +34,7 @@ interface Props {
 /** Drawer with the details of one node. A SEP sesam server opens as a page instead. */
 export function NodeDrawer({ node, onClose, ...handlers }: Props) {
   const query = useQuery({
-    queryKey: keys.one('nodes', node),
-    queryFn: () => unwrap(api.GET('/v1/nodes/{node}', { params: { path: { node } } })),
-    enabled: node !== '',
+    ...objectQuery('nodes', node, (node) => unwrap(api.GET('/v1/nodes/{node}', { params: { path: { node } } }))),
     refetchInterval: 10_000, // the stream does not announce changes of old copies
   })
   if (query.data?.server) return <Navigate to="/servers/$name" params={{ name: query.data.name }} replace />

@@ -11,7 +11,7 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { type Choice, Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilterOf, useLabelsAmong } from '../../components/list/labels'
-import { useSelectedRows } from '../../components/list/useSelectedRows'
+import { useSelection } from '../../components/list/useSelection'
 import { roleName, roles } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
@@ -49,8 +49,6 @@ const listing: Listing<Node, Params> = {
   mayMoveRow: (a, b) => a.status !== b.status || a.mode !== b.mode || a.name !== b.name || a.site !== b.site,
 }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Lists all nodes of the grid. */
 export function NodesPage() {
   const [search, setSearch] = useSearchState(nodeSearch)
@@ -62,9 +60,9 @@ export function NodesPage() {
     [q, status, role, mode, site, label, sort],
   )
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(noSelection)
-  const chosen = useSelectedRows('nodes', list.rows, selected)
-  const [changing, setChanging] = useState<string[]>([])
+  const selection = useSelection('nodes', list)
+  const chosen = selection.rows
+  const [changing, setChanging] = useState<Node[]>([])
   const [draining, setDraining] = useState<Node[]>([])
   const [removing, setRemoving] = useState<Node[]>([])
   const navigate = useNavigate()
@@ -147,8 +145,7 @@ export function NodesPage() {
           nameOf={(node) => node.name}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           onOpen={(node) => setSearch({ node: node.name }, { push: true })}
           openedId={list.rows.find((node) => node.name === search.node || node.id === search.node)?.id}
           filtered={filtered}
@@ -159,8 +156,8 @@ export function NodesPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction onClick={() => setChanging([...selected])} disabledReason={disabledReason}>
+        <BulkBar selection={selection}>
+          <BulkAction onClick={() => setChanging(chosen)} disabledReason={disabledReason}>
             Set mode
           </BulkAction>
           <BulkAction onClick={() => setDraining(chosen)} disabledReason={disabledReason}>
@@ -171,22 +168,17 @@ export function NodesPage() {
       <NodeDrawer
         node={search.node}
         onClose={() => setSearch({ node: '' }, { push: true })}
-        onMode={(node) => setChanging([node.id])}
+        onMode={(node) => setChanging([node])}
         onDrain={(node) => setDraining([node])}
         onRemove={(node) => {
           setRemoving([node])
           setSearch({ node: '' }) // the drawer must not request a removed node
         }}
       />
-      <DrainDialog nodes={draining} onClose={() => setDraining([])} onDone={(failed) => setSelected(new Set(failed))} />
+      <DrainDialog nodes={draining} onClose={() => setDraining([])} onDone={selection.select} />
       <RemoveNodeDialog nodes={removing} onClose={() => setRemoving([])} />
       <AddNode opened={search.add === 'node'} onClose={() => add('')} />
-      <ModeDialog
-        ids={changing}
-        known={list.rows}
-        onClose={() => setChanging([])}
-        onDone={(failed) => setSelected(new Set(failed))}
-      />
+      <ModeDialog nodes={changing} onClose={() => setChanging([])} onDone={selection.select} />
     </Page>
   )
 }

@@ -1,4 +1,3 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
@@ -8,29 +7,20 @@ import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Modal } from '../../components/dialog/Dialog'
 import { MoveButton } from '../../components/moves/MoveDialog'
 import { Action } from '../../components/page/Action'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { CheckServer } from './CheckServer'
 import { RemoveNodeDialog } from './dialogs'
 import { ManageDialog, StandaloneDialog } from './ManageDialog'
 import { ServerSettings } from './ServerSettings'
 
-/** Returns a function that changes a server. It reloads everything, because most lists have rows of servers. */
-function useChange(node: Node) {
-  const queries = useQueryClient()
-
-  return async (body: Schemas['NodeChange'], state: string) => {
-    await unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body }))
-    notifySuccess(`${node.name} is ${state}.`)
-    void queries.invalidateQueries()
-  }
+async function change(node: Node, body: Schemas['NodeChange'], state: string) {
+  await unwrap(api.PATCH('/v1/nodes/{node}', { params: { path: { node: node.id } }, body }))
+  notifySuccess(`${node.name} is ${state}.`)
 }
-
-const notifyFailure = (thrown: unknown) => notifyError('Could not change the server', thrown)
 
 /** The buttons in the head of a server's page, with their dialogs. */
 export function ServerActions({ node, server }: { node: Node; server: SesamServer }) {
   const navigate = useNavigate()
-  const change = useChange(node)
   const cannotWrite = useDisabledReason('nodes:write')
   const [open, setOpen] = useState<'manage' | 'standalone' | 'check' | 'settings' | 'disable' | 'remove'>()
   const close = () => setOpen(undefined)
@@ -39,11 +29,7 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
   return (
     <>
       {!node.enabled && (
-        <Action
-          variant="filled"
-          onClick={() => change({ enabled: true }, 'enabled').catch(notifyFailure)}
-          disabledReason={cannotWrite}
-        >
+        <Action variant="filled" send={() => change(node, { enabled: true }, 'enabled')} disabledReason={cannotWrite}>
           Enable
         </Action>
       )}
@@ -93,7 +79,7 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
         onClose={close}
         title={`Disable ${node.name}?`}
         confirmLabel="Disable"
-        onConfirm={() => change({ enabled: false }, 'disabled')}
+        onConfirm={() => change(node, { enabled: false }, 'disabled')}
       >
         <p>
           The cluster stops contacting the server, and closes all connections to it that go through the managers. Its
@@ -110,13 +96,12 @@ export function ServerActions({ node, server }: { node: Node; server: SesamServe
 
 /** Starts or ends the maintenance of a server. */
 export function MaintenanceButton({ node }: { node: Node }) {
-  const change = useChange(node)
   const active = node.mode === 'active'
   const toggle = () =>
-    active ? change({ mode: 'maintenance' }, 'in maintenance') : change({ mode: 'active' }, 'active')
+    active ? change(node, { mode: 'maintenance' }, 'in maintenance') : change(node, { mode: 'active' }, 'active')
 
   return (
-    <Action onClick={() => toggle().catch(notifyFailure)} disabledReason={useDisabledReason('nodes:write')}>
+    <Action send={toggle} disabledReason={useDisabledReason('nodes:write')}>
       {active ? 'Start maintenance' : `End ${node.mode}`}
     </Action>
   )

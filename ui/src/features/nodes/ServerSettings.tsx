@@ -1,15 +1,14 @@
 import { Checkbox, PasswordInput, Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Entrance, Node, SesamServer } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { useEscape } from '../../components/dialog/useEscape'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useSesamAgents } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { addressOf } from './certificate'
 import { portsOf, portsText } from './entrances'
@@ -56,10 +55,9 @@ export function changedSettings(
   const { ports, ...rest } = Object.fromEntries(
     Object.entries(normalised).filter(([field, value]) => value !== before[field as keyof SettingsDraft]),
   ) as Partial<SettingsDraft>
-  return ports === undefined ? rest : { ...rest, entrances: portsOf(ports) ?? [] }
+  const entrances = ports === undefined ? undefined : portsOf(ports) // a hidden field isn't checked
+  return entrances ? { ...rest, entrances } : rest
 }
-
-const fields = ['address', 'user', 'password', 'via', 'drift_policy', 'sni', 'entrances'] as const
 
 const fieldTexts = {
   user: { label: 'Account' },
@@ -81,24 +79,19 @@ function serverEdit(id: string): Edit<SettingsDraft, Node, unknown> {
 
 /** Form for the connection and the drift policy of a server. */
 export function ServerSettings({ node, server, onDone }: { node: Node; server: SesamServer; onDone: () => void }) {
-  const queries = useQueryClient()
   const agents = useSesamAgents()
   const form = useDraft(`nodes/${node.id}/server`, () => draftOf(server), ['password'])
   const { values: typed, before, set } = form
   useEscape(true, onDone)
   const { busy, problem, send } = useSend()
   const body = changedSettings(before, typed)
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      await form.save(requestKey, serverEdit(node.id))
-      await queries.invalidateQueries({ queryKey: keys.all('nodes') })
+  const submit = () =>
+    send(async () => {
+      await form.save(serverEdit(node.id))
       notifySuccess(`Settings of ${node.name} updated.`)
       form.forget()
       onDone()
     })
-  }
-  const invalidPorts = portsOf(typed.ports) === undefined
   const textFieldProps = (field: 'address' | 'user' | 'password' | 'sni') => ({
     value: typed[field],
     onChange: (event: { currentTarget: { value: string } }) => set({ [field]: event.currentTarget.value }),
@@ -106,7 +99,7 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
     spellCheck: false,
   })
   return (
-    <form className="dialog drawer-form" onSubmit={submit} noValidate>
+    <ChangeForm name="server-settings" className="dialog drawer-form" onSubmit={submit}>
       <Select
         label="Drift policy for changes made on the server"
         data={policies.map(({ value, label, description }) => ({ value, label: `${label}: ${description}` }))}
@@ -144,14 +137,13 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
       />
       {typed.passthrough && (
         <div className="form-row">
-          <TextInput
+          <CheckedInput
             label="Ports on the managers"
             description="Such as 18401 or 11000:11000"
             value={typed.ports}
-            onChange={(event) => set({ ports: event.currentTarget.value })}
-            error={invalidPorts ? 'Enter ports as 18401 or 11000:11000' : problem?.fields.entrances}
-            autoComplete="off"
-            spellCheck={false}
+            check={(text) => (portsOf(text) ? undefined : 'Enter ports as 18401 or 11000:11000')}
+            onChange={(text) => set({ ports: text })}
+            error={problem?.fields.entrances}
           />
           <TextInput
             label="Server name (SNI)"
@@ -164,13 +156,12 @@ export function ServerSettings({ node, server, onDone }: { node: Node; server: S
       <FormFoot
         submitLabel="Save"
         busy={busy}
-        disabled={Object.keys(body).length === 0 || invalidPorts}
+        disabled={Object.keys(body).length === 0}
         problem={problem}
-        fields={fields}
         draft={form}
         texts={fieldTexts}
         onCancel={onDone}
       />
-    </form>
+    </ChangeForm>
   )
 }

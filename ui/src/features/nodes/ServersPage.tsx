@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
+import { allPages } from '../../api/list'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
@@ -20,10 +21,7 @@ import { serverModes, serverSearch, serverStatuses } from './search'
 import { columnsWithoutFigures, ServerCard, serverColumns } from './serverColumns'
 import { clientsWithProblems, faultText, modesOf, problems, problemsOf, selectServers } from './serverList'
 
-async function allServers(next?: string): Promise<Server[]> {
-  const page = await unwrap(api.GET('/v1/servers', { params: { query: { limit: 1000, next } } }))
-  return page.next ? [...page.items, ...(await allServers(page.next))] : page.items
-}
+const allServers = () => allPages((query) => unwrap(api.GET('/v1/servers', { params: { query } })))
 
 const csvRows = async (servers: Server[]) =>
   servers.map((server) => ({

@@ -1,12 +1,13 @@
-import { NumberInput, Textarea, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { Textarea, TextInput } from '@mantine/core'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { optional, wholeNumber } from '../../components/form/checks'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 
 interface Props {
@@ -23,26 +24,22 @@ export function TrustSettings({ node, opened, onClose }: Props & { opened: boole
   )
 }
 
-const fields = ['trusted_ca', 'trusted_name', 'data_port'] as const
-type Change = Pick<NonNullable<Node['server']>, (typeof fields)[number]>
+type Change = Pick<NonNullable<Node['server']>, 'trusted_ca' | 'trusted_name' | 'data_port'>
 
 function Body({ node, onClose }: Props) {
-  const queries = useQueryClient()
   const [change, setChange] = useState<Change>({})
+  const [port, setPort] = useState(String(node.server?.data_port || ''))
   const { busy, problem, send } = useSend()
   const shown = { ...node.server, ...change }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const params = { path: { node: node.id } }
-      await unwrap(api.PATCH('/v1/nodes/{node}', { params, body: change, headers: { 'Bcm-Request-Id': requestKey } }))
-      await queries.invalidateQueries({ queryKey: keys.all('nodes') })
+      await unwrap(api.PATCH('/v1/nodes/{node}', { params, body: change }))
       notifySuccess(`Settings of ${node.name} saved.`)
       onClose()
     })
-  }
   return (
-    <form className="dialog" onSubmit={submit} noValidate>
+    <ChangeForm name="trust-settings" className="dialog" onSubmit={submit}>
       <Textarea
         label="Trusted CA"
         description="In PEM format. The server then stays connected when this CA renews its certificate."
@@ -61,14 +58,16 @@ function Body({ node, onClose }: Props) {
         onChange={(event) => setChange({ ...change, trusted_name: event.currentTarget.value.trim() })}
         error={problem?.fields.trusted_name}
       />
-      <NumberInput
+      <CheckedInput
         label="TLS data port"
         description="The cluster watches its certificate. The usual port is 11443."
-        allowDecimal={false}
-        allowNegative={false}
-        hideControls
-        value={shown.data_port || ''}
-        onChange={(port) => setChange({ ...change, data_port: Number(port) })}
+        inputMode="numeric"
+        value={port}
+        check={optional(wholeNumber(1, 65_535))}
+        onChange={(text) => {
+          setPort(text)
+          setChange({ ...change, data_port: Number(text) })
+        }}
         error={problem?.fields.data_port}
       />
       <FormFoot
@@ -76,9 +75,8 @@ function Body({ node, onClose }: Props) {
         busy={busy}
         disabled={Object.keys(change).length === 0}
         problem={problem}
-        fields={fields}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

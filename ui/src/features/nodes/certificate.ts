@@ -26,9 +26,9 @@ export interface ServerDraft {
   passthrough: boolean
 }
 
-/** Completes an address with https:// and the default port. */
+/** Completes an address with https:// and the default port. It drops the page of a pasted one. */
 export function addressOf(typed: string): string {
-  const address = typed.trim().replace(/\/+$/, '')
+  const address = typed.trim().replace(/(?<![:/])[/?#].*$/, '')
   if (address === '') return ''
   const whole = address.includes('://') ? address : `https://${address}`
   return /:\d+$/.test(whole) ? whole : `${whole}:11401`

@@ -1,15 +1,16 @@
 import { Checkbox } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Node } from '../../api/types'
+import { sendEach } from '../../components/change/sendEach'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { MoveDialog, useCannotMove } from '../../components/moves/MoveDialog'
-import { notifySuccess, runForEach } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { useManagedServers } from '../../components/sesam/servers'
 import { plural } from '../../text/format'
-import { ImpactOf, WaitingDrills } from './Impact'
+import { DrainObstacles, ImpactOf, impactQuery } from './Impact'
+import { removalRisks } from './impact'
 
 interface DrainProps {
   /** The nodes to drain. The dialog is open while there are any. */
@@ -21,17 +22,11 @@ interface DrainProps {
 
 /** Drains nodes: they finish their jobs and get no new ones. A single server hands its clients to another. */
 export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
-  const queries = useQueryClient()
   const singleNode = nodes.length === 1 ? nodes[0] : undefined
   const running = nodes.reduce((sum, node) => sum + node.running, 0)
   const confirm = async () => {
     const drain = (node: string) => unwrap(api.POST('/v1/nodes/{node}/drain', { params: { path: { node } } }))
-    const failed = await runForEach(
-      nodes.map((node) => node.id),
-      (n) => `Draining ${plural(n, 'node')}.`,
-      drain,
-    )
-    await queries.invalidateQueries({ queryKey: keys.all('nodes') })
+    const failed = await sendEach(nodes, (n) => `Draining ${plural(n, 'node')}.`, drain)
     onDone(failed)
   }
   const cannotMove = useCannotMove()
@@ -45,13 +40,14 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
       onClose={onClose}
       title={singleNode ? `Drain ${singleNode.name}?` : `Drain ${plural(nodes.length, 'node')}?`}
       phrase={singleNode ? undefined : `drain ${nodes.length}`}
+      objects={singleNode ? undefined : nodes}
       confirmLabel="Drain"
       onConfirm={confirm}
     >
       <p>
         New backups run on other nodes, or wait if they need local files or commands.{' '}
         {running === 0 ? 'No jobs are running now.' : `${plural(running, 'running job')} will finish first.`} Other
-        nodes take over the assigned clients and copy the data. To end draining, use “Change mode”.
+        nodes take over the assigned clients and copy the data, if they can. To end draining, use “Change mode”.
       </p>
       {nodes.some((node) => node.transfers) && (
         <p>Open transfers to SEP sesam servers finish first. A draining node refuses new ones.</p>
@@ -62,9 +58,7 @@ export function DrainDialog({ nodes, onClose, onDone }: DrainProps) {
           “Move clients” on its page.
         </p>
       )}
-      {nodes.map((node) => (
-        <WaitingDrills key={node.id} node={node} />
-      ))}
+      <DrainObstacles nodes={nodes} />
     </ConfirmTyped>
   )
 }
@@ -77,33 +71,39 @@ interface RemoveProps {
 }
 
 /** Removes a node permanently, after its name was typed. */
-export function RemoveNodeDialog({ nodes, onClose, onRemoved }: RemoveProps) {
-  const queries = useQueryClient()
-  const [force, setForce] = useState(false)
-  const node = nodes[0]
-  const close = () => {
-    setForce(false)
-    onClose()
-  }
+export function RemoveNodeDialog({ nodes: [node], ...handlers }: RemoveProps) {
+  return node && <Removal key={node.id} node={node} {...handlers} />
+}
+
+function Removal({ node, onClose, onRemoved }: Omit<RemoveProps, 'nodes'> & { node: Node }) {
+  const impact = useQuery(impactQuery(node.id))
+  const risks = impact.isPending ? [] : removalRisks(node, impact.data)
+  const [accepted, setAccepted] = useState<string[]>([])
+  const isAccepted = (risk: string) => accepted.includes(risk)
+
   const confirm = async () => {
-    await unwrap(
-      api.DELETE('/v1/nodes/{node}', { params: { path: { node: node!.id }, query: force ? { force } : {} } }),
-    )
-    notifySuccess(`${node!.name} removed.`)
+    // Force overrules all reasons, also one that has come up since the dialog was opened.
+    const present = removalRisks(node, (await impact.refetch()).data)
+    if (!present.every(isAccepted)) throw new Error('Nothing was removed, because the consequences have changed.')
+
+    const query = present.length > 0 ? { force: true } : {}
+    await unwrap(api.DELETE('/v1/nodes/{node}', { params: { path: { node: node.id }, query } }))
+    notifySuccess(`${node.name} removed.`)
     await onRemoved?.()
-    await queries.invalidateQueries({ queryKey: keys.all('nodes') })
-    void queries.invalidateQueries({ queryKey: keys.stats })
   }
+
   return (
     <ConfirmTyped
-      opened={node !== undefined}
-      onClose={close}
-      title={`Remove ${node?.name ?? ''}?`}
-      phrase={node?.name}
+      opened
+      onClose={onClose}
+      title={`Remove ${node.name}?`}
+      phrase={node.name}
       confirmLabel="Remove"
+      disabled={impact.isPending || !risks.every(isAccepted)}
       onConfirm={confirm}
     >
-      {node?.server ? (
+      <ImpactOf node={node} />
+      {node.server ? (
         <p>
           The cluster forgets the definitions and results of this server’s clients. It can then neither move them nor
           stop their old tasks. The server itself stays unchanged, but its clients can no longer reach it through the
@@ -112,24 +112,19 @@ export function RemoveNodeDialog({ nodes, onClose, onRemoved }: RemoveProps) {
       ) : (
         <p>
           Its certificate becomes invalid, so it must join again to return.{' '}
-          {node?.bucket
+          {node.bucket
             ? 'Its data stays in the bucket, where a new storage with the same configuration finds it.'
             : 'Its data stays on its disks but is no longer accessible.'}
         </p>
       )}
-      {node && <ImpactOf node={node} />}
-      {(!node?.server || node.cluster_mode === 'managed') && (
-        <Checkbox
-          size="xs"
-          checked={force}
-          onChange={(event) => setForce(event.currentTarget.checked)}
-          label={
-            node?.server
-              ? 'Remove even though the cluster manages it'
-              : 'Remove even if it is online, has the only complete copy of data, or is the only connection to a server'
-          }
-        />
+      {node.cluster_mode === 'managed' && (
+        <p>Make it standalone first, while it is online. Otherwise its own pages keep saying that it is managed.</p>
       )}
+      <Checkbox.Group value={accepted} onChange={setAccepted} aria-label="Risks">
+        {risks.map((risk) => (
+          <Checkbox key={risk} size="xs" mt={6} value={risk} label={`Remove it although ${risk}`} />
+        ))}
+      </Checkbox.Group>
     </ConfirmTyped>
   )
 }

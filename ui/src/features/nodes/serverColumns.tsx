@@ -97,6 +97,7 @@ export const serverColumns: Column<Server>[] = [
   {
     id: 'reason',
     title: 'Sync or problem',
+    essential: true,
     width: 'minmax(148px, 1.3fr)',
     cell: (server) => {
       const fault = faultText(server)
@@ -125,7 +126,13 @@ export function ServerCard({ server }: { server: Server }) {
       <span>
         <NodeBadge node={server} />
       </span>
-      <span className="card-note">{faultText(server) || (server.figures && <Clients server={server} />)}</span>
+      <span className="card-note">
+        {faultText(server) ? (
+          <span className="cell-warn">{faultText(server)}</span>
+        ) : (
+          server.figures && <Clients server={server} />
+        )}
+      </span>
       <span className="card-side">{modeText(server)}</span>
     </>
   )

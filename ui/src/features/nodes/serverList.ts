@@ -33,7 +33,7 @@ export const modesOf = (server: Server) => [server.mode, server.sync.cluster_mod
 /** Says what is wrong with the server itself, or returns "". */
 export function faultText({ enabled, reason, sync, figures }: Server): string {
   if (sync.missed_withdrawals) return `Has missed ${plural(sync.missed_withdrawals, 'withdrawal')}`
-  const fault = reason || sync.error || figures?.problem
+  const fault = reason || (sync.error && `sync failed: ${sync.error}`) || figures?.problem
   return enabled && fault ? capitalise(fault) : ''
 }
 
@@ -42,11 +42,12 @@ const byText = (text: (server: Server) => string) => (a: Server, b: Server) =>
 const mostFirst = (value: (server: Server) => number) => (a: Server, b: Server) => value(b) - value(a)
 const byName = byText((server) => server.name)
 const byStatus = mostFirst((server) => -(statuses as readonly string[]).indexOf(server.status))
+const byFault = mostFirst((server) => Number(faultText(server) !== ''))
 const byClients = mostFirst(clientsWithProblems)
 
 const orders: Record<string, (a: Server, b: Server) => number> = {
   name: byName,
-  status: (a, b) => byStatus(a, b) || byClients(a, b) || problemsOf(b).length - problemsOf(a).length,
+  status: (a, b) => byStatus(a, b) || byFault(a, b) || byClients(a, b) || problemsOf(b).length - problemsOf(a).length,
   mode: byText((server) => server.sync.cluster_mode),
   site: byText((server) => server.site),
   version: byText((server) => server.version),

@@ -1,13 +1,14 @@
 import { PasswordInput, Select, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { MailServer } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { showWarnings } from './warnings'
 
@@ -50,14 +51,24 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
   const { busy, problem, send } = useSend()
   const errors = problem?.fields ?? {}
   const setAddress = (address: string) => set({ address, ...(address.endsWith(':465') && { security: 'tls' }) })
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const saved = await form.save(requestKey, {
+  const submit = () =>
+    send(async () => {
+      const saved = await form.save({
         read: () => unwrap(api.GET('/v1/mail-server')),
         draftOf,
         write: ({ after, headers }) =>
-          unwrap(api.PUT('/v1/mail-server', { body: { ...after, ...(password && { password }) }, headers })),
+          unwrap(
+            api.PUT('/v1/mail-server', {
+              body: {
+                ...after,
+                address: after.address.trim(),
+                user: after.user.trim(),
+                from: after.from.trim(),
+                ...(password && { password }),
+              },
+              headers,
+            }),
+          ),
       })
 
       queries.setQueryData(keys.all('mail-server'), saved)
@@ -66,9 +77,8 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
       form.forget()
       onClose()
     })
-  }
   return (
-    <form onSubmit={submit} className="dialog" noValidate>
+    <ChangeForm name="mail-server" onSubmit={submit} className="dialog">
       <TextInput
         label="Address"
         placeholder="mail.example.org:587"
@@ -88,6 +98,7 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
       <div className="form-row">
         <TextInput
           label="User"
+          error={errors.user}
           placeholder="No login"
           value={draft.user}
           onChange={(e) => set({ user: e.currentTarget.value })}
@@ -95,6 +106,7 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
         />
         <PasswordInput
           label="Password"
+          error={errors.password}
           placeholder={server.user ? 'Unchanged' : ''}
           value={password}
           onChange={(e) => setPassword(e.currentTarget.value)}
@@ -110,6 +122,7 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
       />
       <Textarea
         label="Certificate authority"
+        error={errors.ca}
         description="PEM, only if the system does not trust the server's certificate."
         value={draft.ca}
         onChange={(e) => set({ ca: e.currentTarget.value })}
@@ -120,11 +133,10 @@ function Form({ server, onClose }: { server: MailServer; onClose: () => void }) 
         submitLabel="Connect and save"
         busy={busy}
         problem={problem}
-        fields={['address', 'security', 'from']}
         draft={form}
         texts={fieldTexts}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

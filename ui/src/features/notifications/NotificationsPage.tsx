@@ -1,22 +1,18 @@
 import { SegmentedControl } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { type Listing, useList } from '../../api/list'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Notification, Receiver } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Drawer } from '../../components/dialog/Dialog'
-import { useSend } from '../../components/form/useSend'
 import { IconPlus } from '../../components/icons'
 import { DataGrid } from '../../components/list/DataGrid'
 import { FilterBar } from '../../components/list/FilterBar'
 import { Action } from '../../components/page/Action'
 import { Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
-import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { notifySuccess } from '../../components/page/notify'
+import { notifyError, notifySuccess } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { dateTime } from '../../text/format'
@@ -100,7 +96,8 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
     useMemo(() => ({ q: q || undefined, sort }), [q, sort]),
   )
   const cannotWrite = useDisabledReason('cluster:write')
-  const [opened, setOpened] = useState<Receiver>()
+  const [openedId, setOpenedId] = useState('')
+  const opened = list.rows.find(({ id }) => id === openedId)
   const clear = () => setSearch({ q: '' })
   return (
     <div className="card card-fills">
@@ -127,8 +124,8 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
         nameOf={(r) => r.name}
         sort={sort}
         onSort={(field) => setSearch({ sort: field })}
-        onOpen={setOpened}
-        openedId={opened?.id}
+        onOpen={({ id }) => setOpenedId(id)}
+        openedId={openedId}
         filtered={q !== ''}
         onClear={clear}
         empty={
@@ -142,7 +139,7 @@ function Receivers({ onEdit }: { onEdit: (receiver: Receiver | 'new') => void })
           </Empty>
         }
       />
-      <ReceiverDrawer receiver={opened} onClose={() => setOpened(undefined)} onEdit={onEdit} />
+      <ReceiverDrawer receiver={opened} onClose={() => setOpenedId('')} onEdit={onEdit} />
     </div>
   )
 }
@@ -156,18 +153,16 @@ function ReceiverDrawer({
   onClose: () => void
   onEdit: (receiver: Receiver) => void
 }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('cluster:write')
   const [removing, setRemoving] = useState<Receiver>()
-  const { busy, problem, send } = useSend()
-  const test = (r: Receiver) =>
-    void send(async () => {
-      await unwrap(api.POST('/v1/receivers/{receiver}/test', { params: { path: { receiver: r.id } } }))
-      notifySuccess(`Test message sent to ${r.name}.`)
-    })
+  const test = async (r: Receiver) => {
+    await unwrap(api.POST('/v1/receivers/{receiver}/test', { params: { path: { receiver: r.id } } })).then(
+      () => notifySuccess(`Test message sent to ${r.name}.`),
+      (thrown) => notifyError(`The test of ${r.name} has failed`, thrown),
+    )
+  }
   const remove = async () => {
     await unwrap(api.DELETE('/v1/receivers/{receiver}', { params: { path: { receiver: removing!.id } } }))
-    await queries.invalidateQueries({ queryKey: keys.all('receivers') })
     notifySuccess(`Receiver ${removing!.name} removed.`)
   }
   const closeThen = (next: () => void) => {
@@ -193,7 +188,7 @@ function ReceiverDrawer({
         {receiver && (
           <div className="drawer">
             <div className="drawer-actions">
-              <Action onClick={() => test(receiver)} loading={busy} disabledReason={cannotWrite}>
+              <Action send={() => test(receiver)} disabledReason={cannotWrite}>
                 Send test message
               </Action>
               <Action onClick={() => closeThen(() => onEdit(receiver))} disabledReason={cannotWrite}>
@@ -208,7 +203,6 @@ function ReceiverDrawer({
                 Remove…
               </Action>
             </div>
-            {problem && <ErrorPanel problem={problem} />}
             <Details
               rows={[
                 ['Sent to', destinationOf(receiver)],

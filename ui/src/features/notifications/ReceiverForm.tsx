@@ -1,14 +1,15 @@
 import { Checkbox, Radio, Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Receiver } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Drawer } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { type Check, optional, webAddress } from '../../components/form/checks'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { Weekdays } from '../../components/form/Weekdays'
 import { notifySuccess } from '../../components/page/notify'
 import { SecretOnce } from '../../components/page/Secret'
@@ -42,7 +43,9 @@ export function ReceiverForm({ receiver, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'to', 'url', 'alerts', 'hours', 'report_at', 'zone']
+const chatAddress: Check = (text) =>
+  /^[\w+]+:\/\//.test(text.trim()) ? undefined : 'Enter an address that begins with the service, such as slack://'
+
 const severities = [
   { value: 'critical', label: 'Critical only' },
   { value: 'warning', label: 'Critical and warnings' },
@@ -72,7 +75,6 @@ function receiverEdit(id: string): Edit<Draft, Receiver, Receiver> {
 }
 
 function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: () => void }) {
-  const queries = useQueryClient()
   const form = useDraft(`receivers/${receiver?.id ?? 'new'}`, () => (receiver ? draftOf(receiver) : emptyDraft), [
     'url',
   ])
@@ -80,21 +82,17 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
   const [key, setKey] = useState('')
   const { busy, problem, send } = useSend()
   const errors = problem?.fields ?? {}
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const headers = { 'Bcm-Request-Id': requestKey }
+  const submit = () =>
+    send(async () => {
       const saved = receiver
-        ? await form.save(requestKey, receiverEdit(receiver.id))
-        : await unwrap(api.POST('/v1/receivers', { body: inputOf(draft), headers }))
-      await queries.invalidateQueries({ queryKey: keys.all('receivers') })
+        ? await form.save(receiverEdit(receiver.id))
+        : await unwrap(api.POST('/v1/receivers', { body: inputOf(draft) }))
       notifySuccess(`Receiver ${saved.name} saved.`)
       showWarnings(saved.warnings)
       form.forget()
       if (saved.key) setKey(saved.key)
       else onClose()
     })
-  }
   if (key) {
     return (
       <SecretOnce
@@ -106,7 +104,7 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
     )
   }
   return (
-    <form onSubmit={submit} className="dialog form" noValidate>
+    <ChangeForm name="receiver" onSubmit={submit} className="dialog form">
       <TextInput
         label="Name"
         value={draft.name}
@@ -175,12 +173,11 @@ function Form({ receiver, onClose }: { receiver: Receiver | undefined; onClose: 
         submitLabel={receiver ? 'Save' : 'Send test and save'}
         busy={busy}
         problem={problem}
-        fields={fields}
         draft={form}
         texts={fieldTexts}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -208,7 +205,7 @@ function Address({
   }
   const chat = draft.type === 'chat'
   return (
-    <TextInput
+    <CheckedInput
       label={chat ? 'URL of the chat service' : 'URL'}
       description={
         chat
@@ -218,9 +215,9 @@ function Address({
       }
       placeholder={kept ? `${kept} (unchanged)` : chat ? 'slack://…' : 'https://…'}
       value={draft.url}
-      onChange={(e) => set({ url: e.currentTarget.value })}
+      check={optional(chat ? chatAddress : webAddress)}
+      onChange={(text) => set({ url: text })}
       error={errors.url}
-      spellCheck={false}
     />
   )
 }

@@ -41,5 +41,11 @@ export const notificationColumns: Column<Notification>[] = [
     width: 'minmax(260px, 3fr)',
     cell: (n) => <span title={n.subject}>{n.subject}</span>,
   },
-  { id: 'error', title: 'Problem', width: 'minmax(140px, 2fr)', cell: (n) => <span title={n.error}>{n.error}</span> },
+  {
+    id: 'error',
+    title: 'Problem',
+    essential: true,
+    width: 'minmax(140px, 2fr)',
+    cell: (n) => <span title={n.error}>{n.error}</span>,
+  },
 ]

@@ -49,6 +49,9 @@ export function inputOf({ to, url, type, name, ...rest }: Draft): ReceiverInput 
   return {
     ...rest,
     name: name.trim(),
+    hours: rest.hours.trim(),
+    report_at: rest.report_at.trim(),
+    zone: rest.zone.trim(),
     type,
     ...(type === 'email' ? { to: addressesOf(to) } : url.trim() !== '' && { url: url.trim() }),
   }

@@ -17,6 +17,7 @@ export function ProtectionCard() {
   const { data, error, refetch } = useProtection()
   const counts = data?.by_status ?? {}
   const safe = counts.protected ?? 0
+  const failed = data?.protected_with_failure ?? 0
   const missing = useMissingMachines().length
   return (
     <section className="card card-pad protection">
@@ -31,8 +32,10 @@ export function ProtectionCard() {
       {error && <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />}
       {data && (
         <p className="protection-figure">
-          {data.clients > 0 && safe === data.clients && missing === 0 && <IconCheck size={22} aria-hidden="true" />}
-          {headline(data.clients, countProblems(counts), safe)}
+          {data.clients > 0 && safe === data.clients && missing + failed === 0 && (
+            <IconCheck size={22} aria-hidden="true" />
+          )}
+          {headline(data.clients, countProblems(counts), safe, failed)}
         </p>
       )}
       {data && data.clients > 0 && <ProtectionCounts counts={counts} />}

@@ -1,12 +1,10 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Schemas } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -22,17 +20,15 @@ interface Props {
 
 /** One provider, with what can be done about it. */
 export function ProviderCard({ provider, onEdit, onRemove }: Props) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('users:write')
   const [findings, setFindings] = useState<Schemas['ProviderCheck'][]>([])
   const [forcing, setForcing] = useState(false)
   const { busy, problem, send } = useSend()
   const params = { path: { provider: provider.id } }
-  const refresh = () => queries.invalidateQueries({ queryKey: keys.all('providers') })
 
   const test = async () => setFindings((await unwrap(api.POST('/v1/providers/{provider}/test', { params }))).checks)
   const sync = async (force: boolean) => {
-    const done = await unwrap(api.POST('/v1/providers/{provider}/sync', { params, body: { force } })).finally(refresh)
+    const done = await unwrap(api.POST('/v1/providers/{provider}/sync', { params, body: { force } }))
     setFindings([
       { ok: true, text: `${plural(done.asked, 'user')} checked` },
       ...done.changes.map((c) => ({ ok: c.action !== 'hold', text: `${c.action} ${c.user}: ${c.detail}` })),
@@ -40,7 +36,6 @@ export function ProviderCard({ provider, onEdit, onRemove }: Props) {
   }
   const toggle = async () => {
     await unwrap(api.PATCH('/v1/providers/{provider}', { params, body: { enabled: !provider.enabled } }))
-    await refresh()
   }
   const actions: [string, () => void][] = [
     ['Test', () => void send(test)],

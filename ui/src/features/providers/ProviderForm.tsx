@@ -1,11 +1,12 @@
 import { PasswordInput, SegmentedControl, Select, Textarea, TextInput } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { keys } from '../../api/queries'
 import type { Schemas } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { changedFields, lines } from '../../text/lines'
 
 type Provider = Schemas['Provider']
@@ -19,7 +20,6 @@ function draftOf(provider: Provider | undefined) {
 
 /** Adds or changes a provider. */
 export function ProviderForm({ provider, onClose }: { provider?: Provider; onClose: () => void }) {
-  const queries = useQueryClient()
   const [type, setType] = useState(provider?.type ?? 'ldap')
   const [before] = useState(() => draftOf(provider)) // others may change the provider while the form is open
   const [draft, setDraft] = useState(before)
@@ -35,24 +35,25 @@ export function ProviderForm({ provider, onClose }: { provider?: Provider; onClo
       setDraft({ ...draft, [name]: event.currentTarget.value }),
   })
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    const { urls, ...texts } = changedFields(before, draft)
+  const submit = () => {
+    const { urls, ...texts } = changedFields(before, {
+      ...draft,
+      issuer: draft.issuer.trim(),
+      client_id: draft.client_id.trim(),
+    })
     const body = { ...texts, ...(urls !== undefined && { urls: lines(urls) }) }
-    void send(async (requestKey) => {
-      const headers = { 'Bcm-Request-Id': requestKey }
+    void send(async () => {
       await unwrap(
         provider
-          ? api.PATCH('/v1/providers/{provider}', { params: { path: { provider: provider.id } }, body, headers })
-          : api.POST('/v1/providers', { body: { ...body, name: draft.name.trim() }, headers }),
+          ? api.PATCH('/v1/providers/{provider}', { params: { path: { provider: provider.id } }, body })
+          : api.POST('/v1/providers', { body: { ...body, name: draft.name.trim() } }),
       )
-      await queries.invalidateQueries({ queryKey: keys.all('providers') })
       onClose()
     })
   }
 
   return (
-    <form className="dialog form" onSubmit={submit} noValidate>
+    <ChangeForm name="provider" className="dialog form" onSubmit={submit}>
       {!provider && (
         <>
           <SegmentedControl
@@ -98,13 +99,7 @@ export function ProviderForm({ provider, onClose }: { provider?: Provider; onClo
       )}
       <TextInput label="Attribute or claim with the name" placeholder="The usual one" {...field('name_field')} />
       <Textarea label="CA of its servers, in PEM" placeholder="The system’s authorities" rows={3} {...field('ca')} />
-      <FormFoot
-        submitLabel={provider ? 'Save' : 'Add'}
-        busy={busy}
-        problem={problem}
-        fields={['name', 'credential', 'issuer', 'client_id']}
-        onCancel={onClose}
-      />
-    </form>
+      <FormFoot submitLabel={provider ? 'Save' : 'Add'} busy={busy} problem={problem} onCancel={onClose} />
+    </ChangeForm>
   )
 }

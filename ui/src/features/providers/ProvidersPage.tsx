@@ -55,7 +55,6 @@ export function ProvidersPage() {
         {editing && <ProviderForm provider={provider} onClose={close} />}
       </Modal>
       <RemoveDialog
-        noun="providers"
         singularNoun="provider"
         objects={removing}
         remove={(id) => unwrap(api.DELETE('/v1/providers/{provider}', { params: { path: { provider: id } } }))}

@@ -4,7 +4,6 @@ import { useDisabledReason } from '../../api/session'
 import type { Schemas } from '../../api/types'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
-import { notifyError } from '../../components/page/notify'
 import { useSearchState } from '../../components/page/useSearchState'
 import { bytes, plural } from '../../text/format'
 import { repositorySearch } from './search'
@@ -20,10 +19,6 @@ export function BalanceAction() {
     enabled: balance !== '',
     refetchInterval: 3000,
   })
-  const start = () =>
-    unwrap(api.POST('/v1/balance'))
-      .then(() => query.refetch())
-      .catch((thrown: unknown) => notifyError('Could not start the moves', thrown))
 
   return (
     <>
@@ -42,7 +37,7 @@ export function BalanceAction() {
       >
         {(data) => (
           <div className="drawer">
-            <Summary balance={data} onStart={() => void start()} />
+            <Summary balance={data} />
             <Shares storages={data.storages} />
             {data.moves.length > 0 && <Moves moves={data.moves} />}
           </div>
@@ -54,7 +49,7 @@ export function BalanceAction() {
 
 const totalText = (total: Balance['open']) => `${plural(total.count, 'move')} (${bytes(total.bytes)})`
 
-function Summary({ balance, onStart }: { balance: Balance; onStart: () => void }) {
+function Summary({ balance }: { balance: Balance }) {
   const { open, proposed, gain, automatic } = balance
   const cannotWrite = useDisabledReason('nodes:write')
 
@@ -66,7 +61,7 @@ function Summary({ balance, onStart }: { balance: Balance; onStart: () => void }
       </p>
       {proposed.count > 0 && (
         <div>
-          <Action onClick={onStart} disabledReason={cannotWrite}>
+          <Action send={() => unwrap(api.POST('/v1/balance'))} disabledReason={cannotWrite}>
             Start {totalText(proposed)}
           </Action>
         </div>

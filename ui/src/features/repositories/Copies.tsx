@@ -1,13 +1,12 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Copy, Repository } from '../../api/types'
+import { type Act } from '../../components/change/useSend'
 import { useStorages } from '../../components/form/names'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, plural } from '../../text/format'
@@ -16,21 +15,15 @@ import { FullScrubAction, InBucket } from './InBucket'
 
 /** Lists the copies of a repository with their state. */
 export function Copies({ repository }: { repository: Repository }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('data:write')
   const offline = new Set(
     useStorages()
       .data?.items.filter(({ status }) => status === 'offline')
       .map(({ name }) => name),
   )
-  const begin = async (act: () => Promise<unknown>, done: string) => {
-    try {
-      await act()
-      notifySuccess(done)
-      await queries.invalidateQueries({ queryKey: keys.all('jobs') })
-    } catch (thrown) {
-      notifyError('Could not start the job', thrown)
-    }
+  const begin = async (act: Act, done: string) => {
+    await act()
+    notifySuccess(done)
   }
   const params = { path: { repository: repository.id } }
   const scrub = (storage: string) =>
@@ -61,11 +54,11 @@ export function Copies({ repository }: { repository: Repository }) {
             {offline.has(held.storage) && <StateBadge look={copyStates.offline} />}
             <span className="copy-actions">
               {i > 0 && (
-                <Action size="compact-xs" onClick={() => void copy(held.storage)} disabledReason={cannotWrite}>
+                <Action size="compact-xs" send={() => copy(held.storage)} disabledReason={cannotWrite}>
                   Copy now
                 </Action>
               )}
-              <Action size="compact-xs" onClick={() => void scrub(held.storage)} disabledReason={cannotWrite}>
+              <Action size="compact-xs" send={() => scrub(held.storage)} disabledReason={cannotWrite}>
                 Scrub now
               </Action>
               {held.bucket && (

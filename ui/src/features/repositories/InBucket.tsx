@@ -73,7 +73,10 @@ export function VerifyAction({ repository, disabledReason, onConfirm }: VerifyPr
 
   return (
     <>
-      <Action onClick={() => (buckets.length > 0 ? setAsking(true) : void onConfirm())} disabledReason={disabledReason}>
+      <Action
+        {...(buckets.length > 0 ? { onClick: () => setAsking(true) } : { send: onConfirm })}
+        disabledReason={disabledReason}
+      >
         Verify all data
       </Action>
       <ConfirmTyped

@@ -1,13 +1,11 @@
-import { TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Repository } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { useEscape } from '../../components/dialog/useEscape'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { gibibyte, limitOf, limitProblem, limitText } from '../../text/format'
 
@@ -19,17 +17,14 @@ const fieldTexts = { quota: { label: 'Quota in GiB' } }
 
 /** Form for the storage quota of a repository. */
 export function QuotaForm({ repository, onDone }: { repository: Repository; onDone: () => void }) {
-  const queries = useQueryClient()
   const form = useDraft(`repositories/${repository.id}/quota`, draftOf(repository))
   const { quota: typed } = form.values
-  const invalid = limitProblem(typed)
   useEscape(true, onDone)
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const params = { path: { repository: repository.id } }
-      await form.save(requestKey, {
+      await form.save({
         read: () => unwrap(api.GET('/v1/repositories/{repository}', { params })),
         draftOf,
         write: ({ current, before, after, headers }) => {
@@ -39,33 +34,23 @@ export function QuotaForm({ repository, onDone }: { repository: Repository; onDo
         },
       })
 
-      await queries.invalidateQueries({ queryKey: keys.all('repositories') })
       notifySuccess(`Quota of ${repository.name} updated.`)
       form.forget()
       onDone()
     })
-  }
   return (
-    <form className="dialog drawer-form" onSubmit={submit}>
-      <TextInput
+    <ChangeForm name="quota" className="dialog drawer-form" onSubmit={submit}>
+      <CheckedInput
         label="Quota in GiB"
         description="For each copy. Empty for no limit. Backups fail once the quota is used up."
         inputMode="decimal"
         value={typed}
-        onChange={(e) => form.set({ quota: e.currentTarget.value })}
-        error={invalid ?? problem?.fields.quota}
+        check={limitProblem}
+        onChange={(text) => form.set({ quota: text })}
+        error={problem?.fields.quota}
         data-autofocus
       />
-      <FormFoot
-        submitLabel="Save"
-        busy={busy}
-        disabled={invalid !== undefined}
-        problem={problem}
-        fields={['quota']}
-        draft={form}
-        texts={fieldTexts}
-        onCancel={onDone}
-      />
-    </form>
+      <FormFoot submitLabel="Save" busy={busy} problem={problem} draft={form} texts={fieldTexts} onCancel={onDone} />
+    </ChangeForm>
   )
 }

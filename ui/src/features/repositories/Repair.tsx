@@ -1,33 +1,22 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
-import { notifyError } from '../../components/page/notify'
 
-/** Returns a function that starts a repair, or gives up what the given one could not heal. */
-function useRepair(repository: Repository) {
-  const queries = useQueryClient()
-
-  return async (body: { give_up?: string }) => {
-    const params = { path: { repository: repository.id } }
-    await unwrap(api.POST('/v1/repositories/{repository}/repair', { params, body }))
-    await queries.invalidateQueries({ queryKey: keys.all('repositories') })
-  }
+/** Starts a repair, or gives up what the given one could not heal. */
+function repair({ id }: Repository, body: { give_up?: string } = {}) {
+  return unwrap(api.POST('/v1/repositories/{repository}/repair', { params: { path: { repository: id } }, body }))
 }
 
 export function RepairAction({ repository, disabledReason }: { repository: Repository; disabledReason?: string }) {
-  const repair = useRepair(repository)
   const running = repository.repair?.status === 'running' ? 'A repair is running.' : undefined
-  const start = () => repair({}).catch((thrown: unknown) => notifyError('Could not start the repair', thrown))
 
   return (
-    <Action onClick={() => void start()} disabledReason={disabledReason ?? running}>
+    <Action send={() => repair(repository)} disabledReason={disabledReason ?? running}>
       Repair
     </Action>
   )
@@ -72,7 +61,6 @@ export function LastRepair({ repository }: { repository: Repository }) {
 }
 
 function GiveUpAction({ repository, id, losses }: { repository: Repository; id: string; losses: string }) {
-  const repair = useRepair(repository)
   const cannotWrite = useDisabledReason('data:write')
   const cannotDelete = useDisabledReason('backups:delete')
   const [asking, setAsking] = useState(false)
@@ -87,7 +75,7 @@ function GiveUpAction({ repository, id, losses }: { repository: Repository; id: 
         onClose={() => setAsking(false)}
         title="Accept the loss?"
         confirmLabel="Give up"
-        onConfirm={() => repair({ give_up: id })}
+        onConfirm={() => repair(repository, { give_up: id })}
       >
         <p>This gives up {losses}, and ends the alerts. Damaged backups stay, with what is left of them.</p>
         <p>Run new backups first: they may store the missing data again.</p>

@@ -1,16 +1,17 @@
-import { useMemo, useState } from 'react'
+import { useMemo } from 'react'
 import { api, unwrap } from '../../api/client'
 import { hasText, type Listing, matchesFilter, thenByName, useList } from '../../api/list'
 import { useLiveText } from '../../api/live'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
+import { sendEach } from '../../components/change/sendEach'
 import { useStorageNames } from '../../components/form/names'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilter } from '../../components/list/labels'
+import { useSelection } from '../../components/list/useSelection'
 import { Empty } from '../../components/page/Empty'
-import { runForEach } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
@@ -41,8 +42,6 @@ const listing: Listing<Repository, Params> = {
   pollInterval: 15_000, // the stream does not announce new sizes
 }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Lists the repositories with the state of their copies and a capacity forecast. */
 export function RepositoriesPage() {
   const [search, setSearch] = useSearchState(repositorySearch)
@@ -52,7 +51,7 @@ export function RepositoriesPage() {
     [q, node, origin, label, sort],
   )
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('repositories', list)
   const cannotWrite = useDisabledReason('data:write')
   const liveText = useLiveText()
   const filtered = q !== '' || node.length + origin.length + label.length > 0
@@ -60,7 +59,7 @@ export function RepositoriesPage() {
   const scrub = async () => {
     const begin = (repository: string) =>
       unwrap(api.POST('/v1/repositories/{repository}/scrub', { params: { path: { repository } } }))
-    setSelected(new Set(await runForEach([...selected], (n) => `${plural(n, 'scrub')} started.`, begin)))
+    selection.select(await sendEach(selection.rows, (n) => `${plural(n, 'scrub')} started.`, begin))
   }
 
   return (
@@ -90,8 +89,7 @@ export function RepositoriesPage() {
           nameOf={(repository) => repository.name}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           isReadOnly={isRemote}
           onOpen={(repository) => setSearch({ repository: refOf(repository), edit: '' }, { push: true })}
           openedId={
@@ -107,8 +105,8 @@ export function RepositoriesPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction onClick={() => void scrub()} disabledReason={cannotWrite}>
+        <BulkBar selection={selection}>
+          <BulkAction send={scrub} disabledReason={cannotWrite}>
             Scrub
           </BulkAction>
         </BulkBar>

@@ -1,15 +1,15 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { objectQuery } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
-import { notifyError, notifySuccess } from '../../components/page/notify'
+import { notifySuccess } from '../../components/page/notify'
 import { useSearchState } from '../../components/page/useSearchState'
 import { DatastoreMeter } from '../../components/sesam/Datastore'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
@@ -27,9 +27,9 @@ import { Work } from './Work'
 /** Drawer with the details of one repository. */
 export function RepositoryDrawer({ repository, onClose }: { repository: string; onClose: () => void }) {
   const query = useQuery({
-    queryKey: keys.one('repositories', repository),
-    queryFn: () => unwrap(api.GET('/v1/repositories/{repository}', { params: { path: { repository } } })),
-    enabled: repository !== '',
+    ...objectQuery('repositories', repository, (repository) =>
+      unwrap(api.GET('/v1/repositories/{repository}', { params: { path: { repository } } })),
+    ),
     refetchInterval: ({ state }) => (state.data?.repair?.status === 'running' ? 1500 : 10_000),
   })
   return (
@@ -55,24 +55,13 @@ export function RepositoryDrawer({ repository, onClose }: { repository: string; 
 function Body({ repository }: { repository: Repository }) {
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
-  const queries = useQueryClient()
   const [search, setSearch] = useSearchState(repositorySearch)
   const editing = search.edit === 'quota'
   const setEditing = (on: boolean) => setSearch({ edit: on ? 'quota' : '' })
   const noData = repository.copies.length === 0 ? 'This repository has no data yet.' : undefined
   const verify = async () => {
-    try {
-      await unwrap(
-        api.POST('/v1/repositories/{repository}/verify', { params: { path: { repository: repository.id } } }),
-      )
-      notifySuccess('Verification started. Its result lists all damaged backups.')
-      await Promise.all([
-        queries.invalidateQueries({ queryKey: keys.all('jobs') }),
-        queries.invalidateQueries({ queryKey: keys.all('verifications') }),
-      ])
-    } catch (thrown) {
-      notifyError('Could not start the verification', thrown)
-    }
+    await unwrap(api.POST('/v1/repositories/{repository}/verify', { params: { path: { repository: repository.id } } }))
+    notifySuccess('Verification started. Its result lists all damaged backups.')
   }
   return (
     <div className="drawer">
@@ -113,6 +102,7 @@ function RemoteDetails({ repository }: { repository: Repository }) {
 function facts(repository: Repository): [string, ReactNode][] {
   return [
     ['Used', <Used key="used" repository={repository} />],
+    ['Copies', `${repository.copies.length} of ${repository.copies_wanted} wanted`],
     ['Quota', repository.quota > 0 ? `${bytes(repository.quota)} for each copy` : 'none'],
     ['Forecast', <FullIn key="full" repository={repository} />],
     ['Extension', <AutoExtend key="extend" repository={repository} />],

@@ -2,7 +2,6 @@ import { useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
-import { useDisabledReason } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { Ago } from '../../components/page/Ago'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
@@ -12,16 +11,13 @@ import { isActive, progressText } from '../../components/runs/run'
 
 /** The latest jobs of a repository. */
 export function Work({ repository }: { repository: Repository }) {
-  const cannotReadBackups = useDisabledReason('backups:read')
   const query = { repository: [repository.id], sort: '-created_at', limit: 6 }
   const { data, error, refetch } = useQuery({
     queryKey: keys.top('jobs', query),
     queryFn: () => unwrap(api.GET('/v1/jobs', { params: { query } })),
-    enabled: cannotReadBackups === undefined,
     // The event stream does not report copies and scrubs.
     refetchInterval: ({ state }) => (state.data?.items.some((job) => isActive(job.status)) ? 1500 : 15_000),
   })
-  if (cannotReadBackups !== undefined) return <p className="cell-muted">{cannotReadBackups}</p>
   if (error) return <ErrorPanel problem={asProblem(error)} onRetry={() => void refetch()} />
   if (data?.items.length === 0) return <p className="cell-muted">No jobs yet.</p>
   return (

@@ -1,4 +1,3 @@
-import { useAlerts } from '../../api/session'
 import type { Repository } from '../../api/types'
 import { useStorages } from '../../components/form/names'
 import { IconRepositories } from '../../components/icons'
@@ -12,19 +11,14 @@ import { Meter } from '../../components/status/Meter'
 import { StateBadge } from '../../components/status/StateBadge'
 import { copyStates, lookOf } from '../../components/status/states'
 import { bytes, percent } from '../../text/format'
-import { daysUntilFull, forecastText, isUnreadable, repositoryStateOf, scrubbedAt, storagesText } from './health'
+import { daysUntilFull, forecastText, scrubbedAt, storagesText } from './health'
 
 const emptyCell = <span className="cell-muted">–</span>
 
 /** The state of a repository, or of a datastore of a SEP sesam server. */
 export function RepositoryBadge({ repository }: { repository: Repository }) {
-  const storages = useStorages().data?.items ?? []
-  const alerts = useAlerts().data?.items
   if (isRemote(repository)) return <DatastoreBadge space={repository.space} stale={repository.stale} />
-  if (!alerts) return <StateBadge look={lookOf(copyStates, undefined)} />
-
-  const state = isUnreadable(repository.id, alerts) ? 'damaged' : repositoryStateOf(repository, storages)
-  return <StateBadge look={lookOf(copyStates, state)} />
+  return <StateBadge look={lookOf(copyStates, repository.state)} />
 }
 
 /** The used space of a repository, relative to its quota if it has one. */

@@ -1,13 +1,11 @@
 import { TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { zone, zoneName } from '../../text/format'
 
@@ -29,29 +27,24 @@ export function PauseDialog({
 }
 
 function Body({ schedule, onClose }: { schedule: Schedule; onClose: () => void }) {
-  const queries = useQueryClient()
   const form = useDraft(`schedules/${schedule.id}/pause`, { until: '' })
   const { until } = form.values
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const body = { paused: true, ...(until && { paused_until: new Date(until).toISOString() }) }
       await unwrap(
         api.PATCH('/v1/schedules/{schedule}', {
           params: { path: { schedule: schedule.id } },
           body,
-          headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
-      await queries.invalidateQueries({ queryKey: keys.all('schedules') })
       notifySuccess(`${schedule.name} is paused.`)
       form.forget()
       onClose()
     })
-  }
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="pause" className="dialog" onSubmit={submit}>
       <TextInput
         type="datetime-local"
         label="Until"
@@ -62,14 +55,7 @@ function Body({ schedule, onClose }: { schedule: Schedule; onClose: () => void }
         data-autofocus
       />
       <p className="cell-muted">Runs skipped during a pause are not caught up.</p>
-      <FormFoot
-        submitLabel="Pause"
-        busy={busy}
-        problem={problem}
-        fields={['paused_until']}
-        draft={form}
-        onCancel={onClose}
-      />
-    </form>
+      <FormFoot submitLabel="Pause" busy={busy} problem={problem} draft={form} onCancel={onClose} />
+    </ChangeForm>
   )
 }

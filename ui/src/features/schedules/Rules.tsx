@@ -1,6 +1,8 @@
-import { Button, Select, TextInput } from '@mantine/core'
+import { Button, Select } from '@mantine/core'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { type Check, wholeNumber } from '../../components/form/checks'
 import { Weekdays } from '../../components/form/Weekdays'
-import { newRule, type RuleDraft } from './draft'
+import { newRule, type RuleDraft, ruleProblem } from './draft'
 
 interface Props {
   rules: RuleDraft[]
@@ -23,6 +25,14 @@ const ordinalOptions = [
   { value: '5', label: '5th' },
   { value: '-1', label: 'Last' },
 ]
+
+const dayOfMonth: Check = (text) =>
+  text.trim() === '-1' || !wholeNumber(1, 31)(text)
+    ? undefined
+    : 'Enter one day from 1 to 31, or -1. For a further day, choose “Add day or time”'
+
+const timesOfDay: Check = (text) =>
+  /^[\s,]*(([01]?\d|2[0-3]):[0-5]\d([\s,]+|$))+$/.test(text) ? undefined : 'Enter times such as 02:30, 14:00'
 
 /** Edits the rules of a calendar. The schedule runs whenever one of them matches. */
 export function Rules({ rules, onChange, error }: Props) {
@@ -64,19 +74,24 @@ function RuleFields({
           value={rule.on}
           onChange={(on) => set({ on: (on ?? 'every') as RuleDraft['on'] })}
         />
-        <TextInput
+        <CheckedInput
           label="Times"
           description="Separated by commas"
           inputWrapperOrder={['label', 'input', 'description', 'error']}
           placeholder="02:30, 14:00"
           value={rule.at}
-          onChange={(e) => set({ at: e.currentTarget.value })}
-          spellCheck={false}
+          check={timesOfDay}
+          onChange={(text) => set({ at: text })}
         />
       </div>
       {rule.on === 'weekdays' && (
         <>
-          <Weekdays label="Weekdays" values={rule.weekdays} onChange={(weekdays) => set({ weekdays })} />
+          <Weekdays
+            label="Weekdays"
+            error={ruleProblem(rule)}
+            values={rule.weekdays}
+            onChange={(weekdays) => set({ weekdays })}
+          />
           <Select
             label="Occurrence in the month"
             data={ordinalOptions}
@@ -86,11 +101,12 @@ function RuleFields({
         </>
       )}
       {rule.on === 'month' && (
-        <TextInput
+        <CheckedInput
           label="Day of the month"
           description="1 to 31, or -1 for the last day. Months without this day are skipped."
           value={rule.day}
-          onChange={(e) => set({ day: e.currentTarget.value })}
+          check={dayOfMonth}
+          onChange={(text) => set({ day: text })}
           inputMode="numeric"
         />
       )}

@@ -1,9 +1,10 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
+import { allPages } from '../../api/list'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
+import { keys, objectQuery } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Schedule, Task } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
@@ -13,16 +14,16 @@ import { Action } from '../../components/page/Action'
 import { Ago } from '../../components/page/Ago'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { runForEach } from '../../components/page/notify'
 import { newObject } from '../../components/page/search'
 import { NextRuns } from '../../components/runs/NextRuns'
+import { runTasks } from '../../components/runs/tasks'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
 import { dateTime, plural } from '../../text/format'
+import { changeSchedules } from './change'
 import { missedText, ScheduleBadge } from './columns'
 import { whenText } from './draft'
-import { useChangeSchedules } from './hooks'
 import { PauseDialog } from './PauseDialog'
 
 interface Props {
@@ -36,8 +37,9 @@ interface Props {
 /** Returns a schedule by name or id. */
 export function useSchedule(schedule: string) {
   return useQuery({
-    queryKey: keys.one('schedules', schedule),
-    queryFn: () => unwrap(api.GET('/v1/schedules/{schedule}', { params: { path: { schedule } } })),
+    ...objectQuery('schedules', schedule, (schedule) =>
+      unwrap(api.GET('/v1/schedules/{schedule}', { params: { path: { schedule } } })),
+    ),
     enabled: schedule !== '' && schedule !== newObject,
   })
 }
@@ -88,24 +90,26 @@ function RemoteDetails({ schedule }: { schedule: Schedule }) {
   )
 }
 
-const listLimit = 50
+const maxShown = 50
 
 /** Returns the tasks of a schedule, on the same SEP sesam server if it belongs to one. */
 function useScheduleTasks(schedule: Schedule) {
   const taskFilter = isRemote(schedule)
     ? { schedule: [schedule.name], origin: [schedule.origin] }
     : { schedule: [schedule.id] }
-  const query = { ...taskFilter, sort: 'name', limit: listLimit }
   return useQuery({
-    queryKey: keys.top('tasks', query),
-    queryFn: () => unwrap(api.GET('/v1/tasks', { params: { query } })),
+    queryKey: keys.top('tasks', taskFilter),
+    queryFn: async () => ({
+      items: await allPages((page) =>
+        unwrap(api.GET('/v1/tasks', { params: { query: { ...taskFilter, ...page, sort: 'name' } } })),
+      ),
+    }),
   })
 }
 
 function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Props, 'onEdit' | 'onRemove'>) {
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
-  const change = useChangeSchedules()
   const [open, setOpen] = useState<'run' | 'pause'>()
   const tasks = useScheduleTasks(schedule)
   const enabledTasks = (tasks.data?.items ?? []).filter((task) => task.enabled)
@@ -124,7 +128,7 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
           Edit
         </Action>
         {schedule.paused ? (
-          <Action onClick={() => void change([schedule.id], { paused: false }, 'resumed')} disabledReason={cannotWrite}>
+          <Action send={() => changeSchedules([schedule], { paused: false }, 'resumed')} disabledReason={cannotWrite}>
             Resume
           </Action>
         ) : (
@@ -133,8 +137,8 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
           </Action>
         )}
         <Action
-          onClick={() =>
-            void change([schedule.id], { enabled: !schedule.enabled }, schedule.enabled ? 'disabled' : 'enabled')
+          send={() =>
+            changeSchedules([schedule], { enabled: !schedule.enabled }, schedule.enabled ? 'disabled' : 'enabled')
           }
           disabledReason={cannotWrite}
         >
@@ -165,7 +169,8 @@ function Body({ schedule, onEdit, onRemove }: { schedule: Schedule } & Pick<Prop
 function Tasks({ query }: { query: ReturnType<typeof useScheduleTasks> }) {
   if (query.error) return <ErrorPanel problem={asProblem(query.error)} onRetry={() => void query.refetch()} />
   if (!query.data) return null
-  const { items: tasks, total } = query.data
+  const total = query.data.items.length
+  const tasks = query.data.items.slice(0, maxShown)
   if (total === 0) return <p className="cell-muted">No tasks use this schedule.</p>
   return (
     <p className="links">
@@ -195,23 +200,14 @@ function RunAll({
   opened: boolean
   onClose: () => void
 }) {
-  const queries = useQueryClient()
-  const confirm = async () => {
-    const run = (task: string) => unwrap(api.POST('/v1/backups', { body: { task } }))
-    await runForEach(
-      tasks.map((task) => task.id),
-      (n) => `${plural(n, 'backup')} started.`,
-      run,
-    )
-    await queries.invalidateQueries({ queryKey: keys.all('backups') })
-  }
   return (
     <ConfirmTyped
       opened={opened}
       onClose={onClose}
       title={`Run the tasks of ${schedule} now?`}
       confirmLabel="Run"
-      onConfirm={confirm}
+      objects={tasks}
+      onConfirm={() => runTasks(tasks)}
     >
       <p>
         {plural(tasks.length, 'enabled task')} of this schedule {tasks.length === 1 ? 'starts' : 'start'} immediately,

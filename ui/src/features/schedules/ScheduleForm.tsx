@@ -1,19 +1,20 @@
 import { Radio, SegmentedControl, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Schedule } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
+import { aDuration, optional } from '../../components/form/checks'
 import type { Edit } from '../../components/form/edit'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { PreviewRuns } from '../../components/runs/NextRuns'
 import { zone } from '../../text/format'
-import { changeOf, type Draft, draftOf, emptyDraft, inputOf, rulesText } from './draft'
+import { changeOf, type Draft, draftOf, emptyDraft, inputOf, ruleProblem, rulesText } from './draft'
 import { Rules } from './Rules'
 import { useSchedule } from './ScheduleDrawer'
 
@@ -32,8 +33,6 @@ export function ScheduleFormDrawer({ schedule, onClose }: Props) {
     </FormDrawer>
   )
 }
-
-const fields = ['name', 'cron', 'calendar', 'zone', 'window', 'jitter', 'missed']
 
 const fieldTexts: FieldTexts = {
   kind: { label: 'Type', show: (kind: string) => (kind === 'cron' ? 'cron expression' : 'days and times') },
@@ -56,25 +55,22 @@ function scheduleEdit(id: string): Edit<Draft, Schedule, Schedule> {
 }
 
 function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onClose'] }) {
-  const queries = useQueryClient()
   const form = useDraft(`schedules/${schedule?.id ?? 'new'}`, () =>
     schedule ? draftOf(schedule) : { ...emptyDraft, zone },
   )
   const { values: draft, set } = form
   const [submitted, setSubmitted] = useState(false)
   const { busy, problem, send } = useSend()
+  const lacksDays = draft.kind === 'calendar' && draft.rules.some(ruleProblem)
   const nameless = draft.name.trim() === ''
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     setSubmitted(true)
-    if (nameless) return
-    void send(async (requestKey) => {
-      const headers = { 'Bcm-Request-Id': requestKey }
+    if (nameless || lacksDays) return
+    void send(async () => {
       const saved = schedule
-        ? await form.save(requestKey, scheduleEdit(schedule.id))
-        : await unwrap(api.POST('/v1/schedules', { body: inputOf(draft), headers }))
-      await queries.invalidateQueries({ queryKey: keys.all('schedules') })
+        ? await form.save(scheduleEdit(schedule.id))
+        : await unwrap(api.POST('/v1/schedules', { body: inputOf(draft) }))
       notifySuccess(schedule ? `Schedule ${saved.name} updated.` : `Schedule ${saved.name} created.`)
       notifyDeletions(saved.deletes)
       form.forget()
@@ -84,7 +80,7 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
 
   const errors = problem?.fields ?? {}
   return (
-    <form onSubmit={submit} className="dialog form" noValidate>
+    <ChangeForm name="schedule" onSubmit={submit} className="dialog form">
       <TextInput
         label="Name"
         value={draft.name}
@@ -119,17 +115,16 @@ function Form({ schedule, onClose }: { schedule?: Schedule; onClose: Props['onCl
       )}
       <Limits draft={draft} set={set} errors={errors} />
       <h2>Next runs</h2>
-      <PreviewRuns input={{ ...inputOf(draft), name: draft.name.trim() || 'new' }} />
+      {!lacksDays && <PreviewRuns input={{ ...inputOf(draft), name: draft.name.trim() || 'new' }} />}
       <FormFoot
         submitLabel={schedule ? 'Save' : 'Create schedule'}
         busy={busy}
         problem={problem}
-        fields={fields}
         draft={form}
         texts={fieldTexts}
         onCancel={() => onClose()}
       />
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -153,21 +148,21 @@ function Limits({
           error={errors.zone}
           spellCheck={false}
         />
-        <TextInput
+        <CheckedInput
           label="Window"
           placeholder="No limit"
           value={draft.window}
-          onChange={(e) => set({ window: e.currentTarget.value })}
+          check={optional(aDuration)}
+          onChange={(text) => set({ window: text })}
           error={errors.window}
-          spellCheck={false}
         />
-        <TextInput
+        <CheckedInput
           label="Spread starts over"
           placeholder="Off"
           value={draft.jitter}
-          onChange={(e) => set({ jitter: e.currentTarget.value })}
+          check={optional(aDuration)}
+          onChange={(text) => set({ jitter: text })}
           error={errors.jitter}
-          spellCheck={false}
         />
       </div>
       <p className="cell-muted">

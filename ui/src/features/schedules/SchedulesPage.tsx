@@ -9,6 +9,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { useSelection } from '../../components/list/useSelection'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -16,8 +17,8 @@ import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
+import { changeSchedules } from './change'
 import { ScheduleCard, scheduleColumns } from './columns'
-import { useChangeSchedules } from './hooks'
 import { ScheduleDrawer } from './ScheduleDrawer'
 import { ScheduleFormDrawer } from './ScheduleForm'
 import { enabledValues, scheduleSearch } from './search'
@@ -40,8 +41,6 @@ const listing: Listing<Schedule, Params> = {
   mayMoveRow: (a, b) => a.name !== b.name || a.enabled !== b.enabled || a.cron !== b.cron || a.zone !== b.zone,
 }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Lists the schedules. */
 export function SchedulesPage() {
   const [search, setSearch] = useSearchState(scheduleSearch)
@@ -51,16 +50,13 @@ export function SchedulesPage() {
     [q, enabled, origin, sort],
   )
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('schedules', list)
   const [removing, setRemoving] = useState<Schedule[]>([])
   const cannotWrite = useDisabledReason('data:write')
-  const change = useChangeSchedules()
   const liveText = useLiveText()
   const filtered = q !== '' || enabled.length + origin.length > 0
   const clear = () => setSearch({ q: '', enabled: [], origin: [] })
-  const selectFailed = (failed: string[]) => setSelected(new Set(failed))
   const openCreateForm = () => setSearch({ edit: newObject, schedule: '' }, { push: true })
-  const ids = [...selected]
 
   return (
     <Page
@@ -102,8 +98,7 @@ export function SchedulesPage() {
           nameOf={(schedule) => schedule.name}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           isReadOnly={isRemote}
           onOpen={(schedule) => setSearch({ schedule: refOf(schedule) }, { push: true })}
           openedId={
@@ -122,24 +117,20 @@ export function SchedulesPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
+        <BulkBar selection={selection}>
           <BulkAction
-            onClick={() => void change(ids, { enabled: true }, 'enabled').then(selectFailed)}
+            send={() => changeSchedules(selection.rows, { enabled: true }, 'enabled').then(selection.select)}
             disabledReason={cannotWrite}
           >
             Enable
           </BulkAction>
           <BulkAction
-            onClick={() => void change(ids, { enabled: false }, 'disabled').then(selectFailed)}
+            send={() => changeSchedules(selection.rows, { enabled: false }, 'disabled').then(selection.select)}
             disabledReason={cannotWrite}
           >
             Disable
           </BulkAction>
-          <BulkAction
-            danger
-            onClick={() => setRemoving(list.rows.filter((schedule) => selected.has(schedule.id)))}
-            disabledReason={cannotWrite}
-          >
+          <BulkAction danger onClick={() => setRemoving(selection.rows)} disabledReason={cannotWrite}>
             Remove
           </BulkAction>
         </BulkBar>
@@ -158,12 +149,11 @@ export function SchedulesPage() {
         onClose={(name) => setSearch({ edit: '', schedule: name ?? search.schedule }, { push: true })}
       />
       <RemoveDialog
-        noun="schedules"
         singularNoun="schedule"
         objects={removing}
         remove={(schedule) => unwrap(api.DELETE('/v1/schedules/{schedule}', { params: { path: { schedule } } }))}
         onClose={() => setRemoving([])}
-        onDone={selectFailed}
+        onDone={selection.select}
       >
         <p>You can only remove a schedule that no task uses. To stop its tasks temporarily, pause it instead.</p>
       </RemoveDialog>

@@ -67,9 +67,14 @@ export function draftOf(schedule: Schedule): Draft {
   }
 }
 
+/** The API would take a rule without a weekday for a daily one. */
+export function ruleProblem({ on, weekdays }: RuleDraft): string | undefined {
+  return on === 'weekdays' && weekdays.length === 0 ? 'Choose at least one weekday' : undefined
+}
+
 function ruleOf(draft: RuleDraft): Rule {
   const at = draft.at.split(/[\s,]+/).filter(Boolean)
-  if (draft.on === 'month') return { at, day: Number(draft.day) || 0 }
+  if (draft.on === 'month') return { at, day: Number(draft.day) }
   if (draft.on === 'weekdays') return { at, weekdays: draft.weekdays, ...(draft.nth && { nth: Number(draft.nth) }) }
   return { at }
 }

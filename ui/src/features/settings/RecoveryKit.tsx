@@ -1,9 +1,10 @@
 import { TextInput } from '@mantine/core'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { useDisabledReason } from '../../api/session'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { saveFile } from '../../components/page/saveFile'
 import { kitBody, makeKey, minPassphraseLength, passphraseProblem } from './passphrase'
@@ -22,20 +23,16 @@ export function RecoveryKit() {
     setFirst('')
     setSecond('')
   }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const body = await kitBody(await makeKey(first))
-      const kit = await unwrap(
-        api.POST('/v1/cluster/recovery-kit', { body, headers: { 'Bcm-Request-Id': requestKey }, parseAs: 'blob' }),
-      )
+      const kit = await unwrap(api.POST('/v1/cluster/recovery-kit', { body, parseAs: 'blob' }))
       const address = URL.createObjectURL(kit as unknown as Blob)
       saveFile(address, 'kit')
       setTimeout(() => URL.revokeObjectURL(address), saveTime)
       notifySuccess('Recovery kit saved. Store it outside the grid, and keep the passphrase in a separate place.')
       clear()
     })
-  }
   return (
     <section className="card card-pad">
       <div className="card-head">
@@ -45,7 +42,7 @@ export function RecoveryKit() {
         A recovery kit is one file with everything needed to recover the cluster if all managers are lost: the state,
         the certificate authority and the secrets. Anyone who has the file and its passphrase can read every backup.
       </p>
-      <form className="dialog" onSubmit={submit} aria-label="Recovery kit">
+      <ChangeForm name="recovery-kit" className="dialog" onSubmit={submit} aria-label="Recovery kit">
         <fieldset className="form-section" disabled={cannotWrite !== undefined}>
           <legend>Create recovery kit</legend>
           <div className="form-row">
@@ -77,7 +74,7 @@ export function RecoveryKit() {
           onCancel={clear}
           cancelLabel="Clear"
         />
-      </form>
+      </ChangeForm>
     </section>
   )
 }

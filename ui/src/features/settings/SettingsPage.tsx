@@ -1,14 +1,17 @@
 import { Checkbox, Textarea, TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason, useMe, useRight } from '../../api/session'
 import type { Settings } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { aDuration, wholeNumber } from '../../components/form/checks'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
@@ -69,10 +72,9 @@ function Form({ settings }: { settings: Settings }) {
   const { values: draft, before, set } = form
   const { busy, problem, send } = useSend()
   const body = changeOf(before, draft)
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const now = await form.save(requestKey, {
+  const submit = () =>
+    send(async () => {
+      const now = await form.save({
         read: () => unwrap(api.GET('/v1/settings')),
         draftOf,
         write: ({ before, after, headers }) =>
@@ -83,33 +85,38 @@ function Form({ settings }: { settings: Settings }) {
       form.reset(draftOf(now))
       queries.setQueryData(keys.all('settings'), now)
     })
-  }
   return (
-    <form className="card card-pad dialog" onSubmit={submit} aria-label="Cluster settings">
+    <ChangeForm name="settings" className="card card-pad dialog" onSubmit={submit} aria-label="Cluster settings">
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Maintenance</legend>
         {intervalFields.map(([field, label, description]) => (
-          <TextInput
+          <CheckedInput
             key={field}
             label={`${label} every`}
+            error={problem?.fields[field]}
             description={`${description} For example 7d, 36h or 90m; 0 turns it off.`}
-            inputWrapperOrder={['label', 'input', 'description']}
+            inputWrapperOrder={['label', 'input', 'description', 'error']}
             value={draft[field]}
-            onChange={(event) => set({ [field]: event.currentTarget.value })}
+            check={aDuration}
+            onChange={(text) => set({ [field]: text })}
           />
         ))}
         <div className="form-row">
-          <TextInput
+          <CheckedInput
             label="Data read per verification (%)"
+            error={problem?.fields.verify_percent}
             inputMode="numeric"
             value={draft.verify_percent}
-            onChange={(e) => set({ verify_percent: e.currentTarget.value.replace(/\D/g, '') })}
+            check={wholeNumber(0, 100)}
+            onChange={(text) => set({ verify_percent: text })}
           />
-          <TextInput
+          <CheckedInput
             label="Files per restore drill"
+            error={problem?.fields.drill_files}
             inputMode="numeric"
             value={draft.drill_files}
-            onChange={(e) => set({ drill_files: e.currentTarget.value.replace(/\D/g, '') })}
+            check={wholeNumber(0)}
+            onChange={(text) => set({ drill_files: text })}
           />
         </div>
         <Checkbox
@@ -127,12 +134,13 @@ function Form({ settings }: { settings: Settings }) {
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Bin</legend>
-        <TextInput
+        <CheckedInput
           label="Keep deleted backups for"
           description="They can be undeleted for this long; 0 turns that off. It applies to later deletions."
           inputWrapperOrder={['label', 'input', 'description', 'error']}
           value={draft.bin_keep}
-          onChange={(event) => set({ bin_keep: event.currentTarget.value })}
+          check={aDuration}
+          onChange={(text) => set({ bin_keep: text })}
           error={problem?.fields.bin}
         />
       </fieldset>
@@ -147,12 +155,13 @@ function Form({ settings }: { settings: Settings }) {
       </fieldset>
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Audit trail</legend>
-        <TextInput
+        <CheckedInput
           label="Keep entries for"
           description="7d to 3650d. Older entries are deleted."
-          inputWrapperOrder={['label', 'input', 'description']}
+          inputWrapperOrder={['label', 'input', 'description', 'error']}
           value={draft.audit_keep}
-          onChange={(event) => set({ audit_keep: event.currentTarget.value })}
+          check={aDuration}
+          onChange={(text) => set({ audit_keep: text })}
           error={problem?.fields.audit}
         />
       </fieldset>
@@ -185,13 +194,12 @@ function Form({ settings }: { settings: Settings }) {
         busy={busy}
         disabled={cannotWrite !== undefined || Object.keys(body).length === 0}
         problem={problem}
-        fields={['audit', 'bin', 'console', 'zone']}
         draft={form}
         texts={fieldTexts}
         onCancel={form.restart}
         cancelLabel="Discard changes"
       />
-    </form>
+    </ChangeForm>
   )
 }
 
@@ -223,23 +231,21 @@ function Account() {
 function Password() {
   const [now, setNow] = useState('')
   const [next, setNext] = useState('')
+  const [repeated, setRepeated] = useState('')
+  const clear = () => [setNow, setNext, setRepeated].forEach((set) => set(''))
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       await unwrap(
         api.POST('/v1/me/password', {
           body: { old_password: now, new_password: next },
-          headers: { 'Bcm-Request-Id': requestKey },
         }),
       )
       notifySuccess('Password changed. Your other sessions have ended.')
-      setNow('')
-      setNext('')
+      clear()
     })
-  }
   return (
-    <form className="dialog" onSubmit={submit} aria-label="Change password">
+    <ChangeForm name="own-password" className="dialog" onSubmit={submit} aria-label="Change password">
       <TextInput
         type="password"
         label="Current password"
@@ -257,18 +263,21 @@ function Password() {
         onChange={(e) => setNext(e.currentTarget.value)}
         error={problem?.fields.new_password}
       />
+      <CheckedInput
+        type="password"
+        label="Repeat new password"
+        value={repeated}
+        check={(text) => (text === next ? undefined : 'The passwords don’t match')}
+        onChange={setRepeated}
+      />
       <FormFoot
         submitLabel="Change password"
         busy={busy}
         disabled={now === '' || next === ''}
         problem={problem}
-        fields={['old_password', 'new_password']}
-        onCancel={() => {
-          setNow('')
-          setNext('')
-        }}
+        onCancel={clear}
         cancelLabel="Clear"
       />
-    </form>
+    </ChangeForm>
   )
 }

@@ -1,15 +1,18 @@
 import { TextInput } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useLocation } from '@tanstack/react-router'
-import { type FormEvent, useEffect, useRef } from 'react'
+import { useEffect, useRef } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { StateCopies } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { aDuration, wholeNumber } from '../../components/form/checks'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { StateCopiesFacts } from '../../components/nodes/StateCopiesFacts'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
@@ -93,11 +96,10 @@ function Form({ copies }: { copies: StateCopies }) {
   const hasNewPassphrase = draft.first !== '' || draft.second !== ''
   const passphraseError = hasNewPassphrase ? passphraseProblem(draft.first, draft.second) : undefined
   const body = changeOf(before, draft)
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const key = hasNewPassphrase ? { key: await makeKey(draft.first) } : {}
-      const now = await form.save(requestKey, {
+      const now = await form.save({
         read: () => unwrap(api.GET('/v1/cluster/state-copies')),
         draftOf,
         write: ({ before, after, headers }) =>
@@ -108,10 +110,8 @@ function Form({ copies }: { copies: StateCopies }) {
       queries.setQueryData(keys.stateCopies, now)
       form.reset(draftOf(now))
     })
-  }
-  const digits = (text: string) => text.replace(/\D/g, '')
   return (
-    <form className="dialog" onSubmit={submit} aria-label="State copies">
+    <ChangeForm name="state-copies" className="dialog" onSubmit={submit} aria-label="State copies">
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>{copies.status === 'off' ? 'Turn on state copies' : 'Change passphrase'}</legend>
         <div className="form-row">
@@ -137,31 +137,39 @@ function Form({ copies }: { copies: StateCopies }) {
       <fieldset className="form-section" disabled={cannotWrite !== undefined}>
         <legend>Schedule and retention</legend>
         <div className="form-row">
-          <TextInput
+          <CheckedInput
             label="Copy the state every"
+            error={problem?.fields.every}
             description="For example 1h; 0 turns it off"
             value={draft.every}
-            onChange={(e) => set({ every: e.currentTarget.value })}
+            check={aDuration}
+            onChange={(text) => set({ every: text })}
           />
-          <TextInput
+          <CheckedInput
             label="Rehearse a recovery every"
+            error={problem?.fields.rehearse_every}
             description="For example 7d; 0 turns it off"
             value={draft.rehearse_every}
-            onChange={(e) => set({ rehearse_every: e.currentTarget.value })}
+            check={aDuration}
+            onChange={(text) => set({ rehearse_every: text })}
           />
         </div>
         <div className="form-row">
-          <TextInput
+          <CheckedInput
             label="Latest copies to keep"
+            error={problem?.fields.keep_last}
             inputMode="numeric"
             value={draft.keep_last}
-            onChange={(e) => set({ keep_last: digits(e.currentTarget.value) })}
+            check={wholeNumber(0)}
+            onChange={(text) => set({ keep_last: text })}
           />
-          <TextInput
+          <CheckedInput
             label="Daily copies to keep"
+            error={problem?.fields.keep_daily}
             inputMode="numeric"
             value={draft.keep_daily}
-            onChange={(e) => set({ keep_daily: digits(e.currentTarget.value) })}
+            check={wholeNumber(0)}
+            onChange={(text) => set({ keep_daily: text })}
           />
         </div>
       </fieldset>
@@ -180,6 +188,6 @@ function Form({ copies }: { copies: StateCopies }) {
         onCancel={form.restart}
         cancelLabel="Discard changes"
       />
-    </form>
+    </ChangeForm>
   )
 }

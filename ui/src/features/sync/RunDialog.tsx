@@ -1,12 +1,11 @@
 import { Button } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import type { FormEvent } from 'react'
+import { useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useSend } from '../../components/form/useSend'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { notifySuccess } from '../../components/page/notify'
 import { SyncSteps, Unsynced } from '../../components/sesam/SyncSteps'
@@ -33,7 +32,6 @@ export function RunDialog({ servers, onClose }: Props) {
 }
 
 function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) {
-  const queries = useQueryClient()
   const serverSelection = servers.length > 0 ? { nodes: servers } : {}
   const dryRun = useQuery({
     queryKey: ['sync', 'dry', ...servers],
@@ -42,17 +40,12 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
     gcTime: 0,
   })
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
-      const { diffs } = await unwrap(
-        api.POST('/v1/sync', { body: serverSelection, headers: { 'Bcm-Request-Id': requestKey } }),
-      )
-      await queries.invalidateQueries({ queryKey: keys.all('sync') })
+  const submit = () =>
+    send(async () => {
+      const { diffs } = await unwrap(api.POST('/v1/sync', { body: serverSelection }))
       notifySuccess(`Sync of ${plural(diffs.length, 'server')} started.`)
       onClose()
     })
-  }
   if (dryRun.error) return <ErrorPanel problem={asProblem(dryRun.error)} onRetry={() => void dryRun.refetch()} />
   if (!dryRun.data) return <p className="cell-muted">Preparing the preview…</p>
   const diffs = dryRun.data.diffs.toSorted((a, b) => b.steps.length - a.steps.length)
@@ -70,7 +63,7 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
     )
   }
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="sync-run" className="dialog" onSubmit={submit}>
       <p>
         {diffsWithSteps.length === 0
           ? 'There are no known differences. A sync checks the servers again and corrects what differs.'
@@ -93,6 +86,6 @@ function Body({ servers, onClose }: { servers: string[]; onClose: () => void }) 
         ))}
       </div>
       <FormFoot submitLabel="Sync now" busy={busy} problem={problem} onCancel={onClose} />
-    </form>
+    </ChangeForm>
   )
 }

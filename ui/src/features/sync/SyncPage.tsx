@@ -6,6 +6,7 @@ import type { SyncState } from '../../api/types'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
+import { useSelection } from '../../components/list/useSelection'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -33,8 +34,6 @@ const listing: Listing<SyncState, Params> = {
   mayMoveRow: (a, b) => a.status !== b.status || a.node !== b.node,
 }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Summarises the states: "2 managed servers: 1 drifted, 1 in sync". */
 export function summary(rows: Pick<SyncState, 'status'>[]): string {
   const managed = rows.filter((row) => row.status !== 'standalone')
@@ -45,7 +44,10 @@ export function summary(rows: Pick<SyncState, 'status'>[]): string {
   }))
   const parts = states
     .filter(({ n }) => n > 0)
-    .map(({ status, n }) => `${n} ${lookOf(syncStates, status).word.toLowerCase()}`)
+    .map(
+      ({ status, n }) =>
+        `${n} ${status === 'waiting' ? 'without some passwords' : lookOf(syncStates, status).word.toLowerCase()}`,
+    )
   return `${plural(managed.length, 'managed server')}: ${parts.join(', ')}`
 }
 
@@ -55,12 +57,12 @@ export function SyncPage() {
   const { q, mode, sort, server } = search
   const params = useMemo(() => ({ q: q || undefined, cluster_mode: mode, sort }), [q, mode, sort])
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('sync', list)
   const [running, setRunning] = useState<string[]>()
   const cannotRun = useDisabledReason('users:write')
   const filtered = q !== '' || mode.length > 0
   const clear = () => setSearch({ q: '', mode: [] })
-  const chosen = list.rows.filter((state) => selected.has(state.id) && state.cluster_mode === 'managed')
+  const chosen = selection.rows.filter((state) => state.cluster_mode === 'managed')
 
   return (
     <Page
@@ -90,8 +92,7 @@ export function SyncPage() {
           nameOf={(state) => state.node}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           onOpen={(state) => setSearch({ server: state.node }, { push: true })}
           openedId={list.rows.find((state) => state.node === server)?.id}
           filtered={filtered}
@@ -102,13 +103,15 @@ export function SyncPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
+        <BulkBar selection={selection}>
           <BulkAction
             onClick={() => setRunning(chosen.map((state) => state.node))}
-            disabledReason={chosen.length === 0 ? 'None of the selected servers is managed.' : cannotRun}
+            only={chosen}
+            disabledReason={cannotRun}
           >
             Sync now
           </BulkAction>
+          {chosen.length === 0 && <span>None is managed</span>}
         </BulkBar>
       </div>
       <Conflicts />

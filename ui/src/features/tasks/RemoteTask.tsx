@@ -4,13 +4,13 @@ import type { Task } from '../../api/types'
 import { useProtectionOf } from '../../components/alerts/protection'
 import { Action } from '../../components/page/Action'
 import { Details } from '../../components/page/Details'
+import { enableTasks, runTasks } from '../../components/runs/tasks'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { useCannotChange } from '../../components/sesam/servers'
 import { StateBadge } from '../../components/status/StateBadge'
 import { lookOf, protectionStates } from '../../components/status/states'
 import { durationText } from '../../text/durations'
 import { LastResult, NextRun } from './columns'
-import { useRun, useSetEnabled } from './hooks'
 import { eventText } from './remoteDraft'
 
 interface Props {
@@ -23,8 +23,6 @@ interface Props {
 export function RemoteTask({ task, onEdit, onRemove }: Props) {
   const cannotRun = useDisabledReason('backups:run')
   const cannotWrite = useDisabledReason('data:write')
-  const run = useRun()
-  const setEnabled = useSetEnabled()
   const cannotChange = useCannotChange(task.origin)
   const client = useProtectionOf({ name: task.client, origin: task.origin })
   const verdict = client?.tasks.find(({ id }) => id === task.id)
@@ -38,13 +36,13 @@ export function RemoteTask({ task, onEdit, onRemove }: Props) {
   return (
     <div className="drawer">
       <div className="drawer-actions">
-        <Action variant="filled" onClick={() => void run([task.id])} disabledReason={cannotRun}>
+        <Action variant="filled" send={() => runTasks([task])} disabledReason={cannotRun}>
           Run now
         </Action>
         <Action onClick={() => onEdit(task)} disabledReason={cannotWrite}>
           Edit
         </Action>
-        <Action onClick={() => void setEnabled([task], !task.enabled)} disabledReason={cannotChange}>
+        <Action send={() => enableTasks([task], !task.enabled)} disabledReason={cannotChange}>
           {task.enabled ? 'Disable' : 'Enable'}
         </Action>
         <Action variant="subtle" color="danger" onClick={() => onRemove(task)} disabledReason={cannotChange}>

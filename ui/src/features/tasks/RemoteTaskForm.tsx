@@ -1,13 +1,14 @@
 import { Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, type ReactNode, useState } from 'react'
+import { type ReactNode, useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { Task } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { aDuration, optional } from '../../components/form/checks'
 import type { Edit } from '../../components/form/edit'
 import { FormFoot } from '../../components/form/FormFoot'
 import { type Draft, useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { useCannotChange, useObjectNames } from '../../components/sesam/servers'
 import { lines } from '../../text/lines'
@@ -40,7 +41,6 @@ function remoteEdit(task: string, event: number): Edit<RemoteDraft, Task, Task> 
 
 /** Form to create or edit a task of a SEP sesam server. */
 export function RemoteTaskForm({ client, task, children, onClose }: Props) {
-  const queries = useQueryClient()
   const [server = '', host = ''] = client.split('/')
   const [event, setEvent] = useState(0)
   const form = useDraft(`server-tasks/${task?.id ?? client}/${event}`, remoteDraftOf(task))
@@ -51,21 +51,18 @@ export function RemoteTaskForm({ client, task, children, onClose }: Props) {
   const events = task?.events ?? []
   const defaultName = nameFor({ ...emptyDraft, client: host, paths: draft.paths }, []).replace(/[^\w-]/g, '_')
 
-  const create = (requestKey: string) => {
+  const create = () => {
     const required = { client, name: draft.name.trim() || defaultName, source: { paths: lines(draft.paths) } }
     const body = { ...remoteChangeOf(remoteDraftOf(), draft), ...required }
-    return unwrap(api.POST('/v1/tasks', { body, headers: { 'Bcm-Request-Id': requestKey } }))
+    return unwrap(api.POST('/v1/tasks', { body }))
   }
-  const submit = (e: FormEvent) => {
-    e.preventDefault()
-    void send(async (requestKey) => {
-      const saved = await (task ? form.save(requestKey, remoteEdit(task.id, event)) : create(requestKey))
-      for (const noun of ['tasks', 'protection'] as const) void queries.invalidateQueries({ queryKey: keys.all(noun) })
+  const submit = () =>
+    send(async () => {
+      const saved = await (task ? form.save(remoteEdit(task.id, event)) : create())
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
       form.forget()
       onClose(saved.id)
     })
-  }
   const chooseEvent = (index: number) => {
     setEvent(index)
     form.reset({ ...remoteDraftOf(task, index), paths: form.before.paths, max_age: form.before.max_age })
@@ -73,7 +70,7 @@ export function RemoteTaskForm({ client, task, children, onClose }: Props) {
   }
 
   return (
-    <form onSubmit={submit} className="dialog form" noValidate>
+    <ChangeForm name="remote-task" onSubmit={submit} className="dialog form">
       {children}
       {cannotChange ? (
         <p className="drawer-reason">{cannotChange}</p>
@@ -107,12 +104,13 @@ export function RemoteTaskForm({ client, task, children, onClose }: Props) {
           error={errors.name}
         />
       )}
-      <TextInput
+      <CheckedInput
         label="Maximum backup age"
         description="Such as 36h or 8d. With an older backup, the task is overdue. Only the cluster uses this."
         placeholder="From schedule"
         value={draft.max_age}
-        onChange={(e) => set({ max_age: e.currentTarget.value })}
+        check={optional(aDuration)}
+        onChange={(text) => set({ max_age: text })}
         error={errors.max_age}
       />
       <FormFoot
@@ -120,12 +118,11 @@ export function RemoteTaskForm({ client, task, children, onClose }: Props) {
         busy={busy}
         disabled={!task && draft.paths.trim() === ''}
         problem={problem}
-        fields={['source.paths', ...Object.keys(draft)]}
         draft={form}
         texts={fieldTexts}
         onCancel={() => onClose()}
       />
-    </form>
+    </ChangeForm>
   )
 }
 

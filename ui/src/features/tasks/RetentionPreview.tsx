@@ -4,10 +4,9 @@ import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
 import { keys } from '../../api/queries'
 import type { Retention, RetentionPreview } from '../../api/types'
+import { ShowMore } from '../../components/list/ShowMore'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { bytes, dateTime, plural } from '../../text/format'
-
-const maxShown = 30
 
 /** Previews which backups of a task a retention would keep, and why. zone defaults to that of its schedule. */
 export function KeptList({ task, retention, zone }: { task: string; retention: Retention; zone?: string }) {
@@ -32,30 +31,56 @@ export function KeptList({ task, retention, zone }: { task: string; retention: R
 /** Summarises the preview: "12 backups are kept, 3 backups (40.0 GiB) are deleted." */
 export function keptText(preview: Pick<RetentionPreview, 'kept' | 'gone' | 'items'>): string {
   if (preview.kept + preview.gone === 0) return 'No backups yet.'
+
   const size = preview.items.filter((item) => !item.keep).reduce((sum, item) => sum + item.bytes, 0)
-  const kept = `${plural(preview.kept, 'backup')} ${preview.kept === 1 ? 'is' : 'are'} kept`
-  return preview.gone === 0
-    ? `${kept}, none deleted.`
-    : `${kept}, ${plural(preview.gone, 'backup')} (${bytes(size)}) ${preview.gone === 1 ? 'is' : 'are'} deleted.`
+  const later = preview.items.filter((item) => item.later).length
+  const are = (n: number) => (n === 1 ? 'is' : 'are')
+  const kept = preview.kept - later
+  const parts = [
+    `${plural(kept, 'backup')} ${are(kept)} kept`,
+    preview.gone > 0 && `${plural(preview.gone, 'backup')} (${bytes(size)}) ${are(preview.gone)} deleted`,
+    later > 0 && `${plural(later, 'backup')} ${are(later)} deleted later`,
+    preview.gone + later === 0 && 'none is deleted now',
+  ]
+
+  return `${parts.filter(Boolean).join(', ')}.`
+}
+
+type Item = RetentionPreview['items'][number]
+
+const isLost = ({ keep, later }: Item) => !keep || later
+
+function fateText({ keep, later, reasons }: Item): string {
+  if (!keep) return 'deleted, no rule applies'
+  return later ? `deleted later; kept for now: ${reasons.join(', ')}` : reasons.join(', ')
 }
 
 function Kept({ preview }: { preview: RetentionPreview }) {
+  const gone = preview.items.filter(isLost)
+  const kept = preview.items.filter((item) => !isLost(item))
+
   return (
     <div className="kept">
-      <p className={preview.gone > 0 ? 'cell-warn' : undefined}>{keptText(preview)}</p>
-      {preview.items.length > 0 && (
-        <ul>
-          {preview.items.slice(0, maxShown).map((item) => (
+      <p className={gone.length > 0 ? 'cell-warn' : undefined}>{keptText(preview)}</p>
+      {gone.length > 0 && <Dates label="Deleted" items={gone} />}
+      {kept.length > 0 && <Dates label="Kept" items={kept} />}
+    </div>
+  )
+}
+
+function Dates({ label, items }: { label: string; items: Item[] }) {
+  return (
+    <ShowMore items={items}>
+      {(shown) => (
+        <ul aria-label={label}>
+          {shown.map((item) => (
             <li key={item.backup} className={item.keep ? undefined : 'is-gone'}>
               <time dateTime={item.started_at}>{dateTime(item.started_at)}</time>
-              <span className="cell-muted">{item.keep ? item.reasons.join(', ') : 'deleted, no rule applies'}</span>
+              <span className="cell-muted">{fateText(item)}</span>
             </li>
           ))}
         </ul>
       )}
-      {preview.items.length > maxShown && (
-        <p className="cell-muted">and {plural(preview.items.length - maxShown, 'older backup')}</p>
-      )}
-    </div>
+    </ShowMore>
   )
 }

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import type { ReactNode } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { objectQuery } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
 import { AccessList } from '../../components/access/AccessList'
@@ -14,6 +14,7 @@ import { newObject } from '../../components/page/search'
 import { DatabaseRestore } from '../../components/runs/DatabaseRestore'
 import { NextRuns } from '../../components/runs/NextRuns'
 import { readersText } from '../../components/runs/readers'
+import { enableTasks, runTasks } from '../../components/runs/tasks'
 import { isRemote } from '../../components/sesam/origin'
 import { durationText } from '../../text/durations'
 import { bytes, count, zoneName } from '../../text/format'
@@ -21,7 +22,6 @@ import { labelTexts } from '../../text/lines'
 import { retentionText } from '../../text/retention'
 import { sourceText } from '../../text/source'
 import { LastResult, NextRun, SwitchBadge } from './columns'
-import { useRun, useSetEnabled } from './hooks'
 import { RemoteTask } from './RemoteTask'
 import { KeptList } from './RetentionPreview'
 
@@ -63,8 +63,7 @@ export function TaskDrawer({ task, onClose, ...handlers }: Props) {
 /** Returns a task by name or id. */
 export function useTask(task: string) {
   return useQuery({
-    queryKey: keys.one('tasks', task),
-    queryFn: () => unwrap(api.GET('/v1/tasks/{task}', { params: { path: { task } } })),
+    ...objectQuery('tasks', task, (task) => unwrap(api.GET('/v1/tasks/{task}', { params: { path: { task } } }))),
     enabled: task !== '' && task !== newObject,
   })
 }
@@ -72,12 +71,10 @@ export function useTask(task: string) {
 function Body({ task, onEdit, onDuplicate, onRemove }: { task: Task } & Omit<Props, 'task' | 'onClose'>) {
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
-  const run = useRun()
-  const setEnabled = useSetEnabled()
   return (
     <div className="drawer">
       <div className="drawer-actions">
-        <Action variant="filled" onClick={() => void run([task.id])} disabledReason={cannotRun}>
+        <Action variant="filled" send={() => runTasks([task])} disabledReason={cannotRun}>
           Run now
         </Action>
         <Action onClick={() => onEdit(task)} disabledReason={cannotWrite}>
@@ -86,13 +83,13 @@ function Body({ task, onEdit, onDuplicate, onRemove }: { task: Task } & Omit<Pro
         <Action onClick={() => onDuplicate(task)} disabledReason={cannotWrite}>
           Duplicate
         </Action>
-        <Action onClick={() => void setEnabled([task], !task.enabled)} disabledReason={cannotWrite}>
+        <Action send={() => enableTasks([task], !task.enabled)} disabledReason={cannotWrite}>
           {task.enabled ? 'Disable' : 'Enable'}
         </Action>
         <Action variant="subtle" color="danger" onClick={() => onRemove(task)} disabledReason={cannotWrite}>
           Remove…
         </Action>
-        <Link to="/backups" search={{ task: task.name }} className="drawer-link">
+        <Link to="/backups" search={{ task: task.name, client: task.client }} className="drawer-link">
           Backups
         </Link>
       </div>

@@ -1,18 +1,18 @@
 import { Checkbox, Group, Radio, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
-import { keys } from '../../api/queries'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { useDisabledReason } from '../../api/session'
 import type { Task } from '../../api/types'
+import { useSend } from '../../components/change/useSend'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { Fold } from '../../components/form/Fold'
 import { FormDrawer } from '../../components/form/FormDrawer'
 import { FormFoot } from '../../components/form/FormFoot'
-import { useScheduleNames, useTaskNames } from '../../components/form/names'
+import { allTasks, useScheduleNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifyDeletions, notifySuccess } from '../../components/page/notify'
 import { newObject } from '../../components/page/search'
-import { isRemote } from '../../components/sesam/origin'
+import { isRemote, ownedByCluster } from '../../components/sesam/origin'
 import { capitalise } from '../../text/format'
 import { retentionText } from '../../text/retention'
 import { ScheduleFormDrawer } from '../schedules/ScheduleForm'
@@ -75,9 +75,8 @@ export function TaskFormDrawer({ task, client, like, onClose }: Props) {
   )
 }
 
-/** Fields that are always visible, and those among the options. */
-const visibleFields = ['client', 'source', 'schedule'] as const
-const options = ['name', 'labels', 'as', 'retention', ...advancedFields]
+/** The fields among the options. An error in one of them unfolds it. */
+const options = ['name', 'labels', 'exclude', 'as', 'retention', ...advancedFields]
 
 function Form({
   task,
@@ -85,7 +84,6 @@ function Form({
   client,
   onClose,
 }: { task?: Task; original?: Task } & Pick<Props, 'client' | 'onClose'>) {
-  const queries = useQueryClient()
   const form = useDraft(`tasks/${task?.id ?? `new/${original?.id ?? client}`}`, () => {
     if (task) return draftOf(task)
     return original ? { ...draftOf(original), name: '' } : { ...emptyDraft, client }
@@ -95,30 +93,26 @@ function Form({
   const [password, setPassword] = useState('')
   const [addsSchedule, setAddsSchedule] = useState(false)
   const secrets = draft.kind === 'postgres' && password ? { PGPASSWORD: password } : undefined
-  const { busy, problem, send } = useSend()
+  // If the task exists after all, its name is taken, and the derived one would become that of a second task.
+  const { busy, problem, send } = useSend(({ retryable }) => retryable && set({ name }))
   const cannotRun = useDisabledReason('backups:run')
   const schedules = useScheduleNames().map((s) => s.value)
-  const defaultName = nameFor(
-    draft,
-    useTaskNames().map((t) => t.value),
-  )
+  const taken = ownedByCluster(useQuery({ ...allTasks, enabled: !task }).data ?? []).map(({ name }) => name)
+  const defaultName = nameFor(draft, taken)
   const name = draft.name.trim() || (task?.name ?? defaultName)
   const missing = fieldProblems(draft)
   const errors: SectionProps['errors'] = { ...problem?.fields, ...(submitted && missing) }
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     setSubmitted(true)
     if (Object.keys(missing).length > 0) return
-    void send(async (requestKey) => {
-      if (task) await ensureSchedule(draft.schedule, schedules, requestKey)
+    void send(async () => {
+      if (task) await ensureSchedule(draft.schedule, schedules)
       const allowOverlap = form.isConfirmed('allow_overlap')
       const input = { ...draft, name, secrets, allowOverlap, run: draft.run && !cannotRun }
       const saved = await (task
-        ? form.save(requestKey, taskEdit(task.id, secrets, allowOverlap))
-        : form.asking(() => createTask(input, schedules, requestKey, original)))
-      for (const noun of ['tasks', 'clients', 'schedules', 'backups'] as const)
-        void queries.invalidateQueries({ queryKey: keys.all(noun) })
+        ? form.save(taskEdit(task.id, secrets, allowOverlap))
+        : form.asking(() => createTask(input, schedules, original)))
       notifySuccess(`Task ${saved.name} ${task ? 'updated' : 'created'}.`)
       notifyDeletions(saved.deletes)
       form.forget()
@@ -147,7 +141,7 @@ function Form({
   return (
     <>
       <ScheduleFormDrawer schedule={addsSchedule ? newObject : ''} onClose={closeScheduleForm} />
-      <form onSubmit={submit} className="dialog form" noValidate>
+      <ChangeForm name="task" onSubmit={submit} className="dialog form">
         {original?.secrets?.length ? (
           <p className="drawer-note">The secrets of {original.name} are not copied.</p>
         ) : null}
@@ -179,12 +173,11 @@ function Form({
           submitLabel={task ? 'Save' : 'Create task'}
           busy={busy}
           problem={problem}
-          fields={[...visibleFields, ...options]}
           draft={form}
           texts={fieldTexts}
           onCancel={() => onClose()}
         />
-      </form>
+      </ChangeForm>
     </>
   )
 }
@@ -197,7 +190,7 @@ function optionsSummary(draft: Draft, name: string): string {
 
 function SourceFields(props: SectionProps & PasswordProps) {
   const { draft, set, errors, task } = props
-  const reader = useFolderSource(draft)
+  const reader = useFolderSource(draft, task)
   return (
     <>
       <Radio.Group label="Source type" value={draft.kind} onChange={(kind) => set({ kind: kind as Draft['kind'] })}>
@@ -215,7 +208,7 @@ function SourceFields(props: SectionProps & PasswordProps) {
             note="The chosen folders. You can also type absolute paths, one per line."
             value={draft.paths}
             onChange={(text) => set({ paths: text })}
-            error={errors.paths ?? errors.source}
+            error={errors.paths ?? (errors.exclude || errors.as ? undefined : errors.source)}
           />
           {reader && <PathChecks reader={reader} paths={pathsExpectedNow(draft)} />}
         </>
@@ -246,6 +239,7 @@ function SourceFields(props: SectionProps & PasswordProps) {
             placeholder="db.sql"
             value={draft.file}
             onChange={(e) => set({ file: e.currentTarget.value })}
+            error={errors['source.name']}
           />
         </>
       )}

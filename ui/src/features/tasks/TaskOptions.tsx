@@ -1,8 +1,10 @@
-import { Checkbox, MultiSelect, Select, Textarea, TextInput } from '@mantine/core'
+import { Checkbox, MultiSelect, Select, TextInput } from '@mantine/core'
+import { CheckedInput, CheckedLines } from '../../components/form/CheckedInput'
+import { aDuration, type Check, labelPairs, optional, wholeNumber } from '../../components/form/checks'
 import { Fold } from '../../components/form/Fold'
 import { useNodeNames, useSchedules } from '../../components/form/names'
 import { ReadersInput } from '../../components/runs/ReadersInput'
-import { capitalise } from '../../text/format'
+import { capitalise, limitProblem } from '../../text/format'
 import { rules } from '../../text/retention'
 import type { SectionProps } from './draft'
 import { hasTimedLimits, keptBy } from './draft'
@@ -29,6 +31,7 @@ export function TaskOptions(part: SectionProps & { defaultName: string }) {
           note="Whole paths, or patterns as in .gitignore, one per line."
           value={draft.exclude}
           onChange={(exclude) => set({ exclude })}
+          error={errors.exclude}
         />
       )}
       <Lines
@@ -36,6 +39,7 @@ export function TaskOptions(part: SectionProps & { defaultName: string }) {
         note="key=value, one per line"
         value={draft.labels}
         onChange={(labels) => set({ labels })}
+        check={labelPairs}
         error={errors.labels}
       />
       {draft.kind === 'paths' && <MountSection {...part} />}
@@ -75,21 +79,22 @@ interface LinesProps {
   note: string
   value: string
   onChange: (value: string) => void
+  check?: Check
   error?: string
 }
 
 /** A text field with one entry per line. */
-export function Lines({ label, note, value, onChange, error }: LinesProps) {
+export function Lines({ label, note, value, onChange, check, error }: LinesProps) {
   return (
-    <Textarea
+    <CheckedLines
       label={label}
       description={note}
       classNames={{ input: 'mono-input' }}
       rows={3}
       value={value}
-      onChange={(e) => onChange(e.currentTarget.value)}
+      check={check}
+      onChange={onChange}
       error={error}
-      spellCheck={false}
     />
   )
 }
@@ -103,19 +108,20 @@ function RetentionSection({ draft, set, errors, task }: SectionProps) {
       <p className="cell-muted">Number of backups to keep. Without any number, all backups are kept.</p>
       <div className="form-row">
         {rules.map((rule) => (
-          <TextInput
+          <CheckedInput
             key={rule}
             label={rule === 'last' ? 'Latest' : capitalise(rule)}
             inputMode="numeric"
             value={draft.retention[rule]}
-            onChange={(e) =>
-              set({ retention: { ...draft.retention, [rule]: e.currentTarget.value.replace(/\D/g, '') } })
-            }
+            check={optional(wholeNumber(0))}
+            onChange={(text) => set({ retention: { ...draft.retention, [rule]: text } })}
           />
         ))}
       </div>
       {errors.retention && <p className="form-error">{errors.retention}</p>}
-      {task && <KeptList task={task.id} retention={keptBy(draft)} zone={zone} />}
+      {task && rules.every((rule) => /^\s*\d*\s*$/.test(draft.retention[rule])) && (
+        <KeptList task={task.id} retention={keptBy(draft)} zone={zone} />
+      )}
     </fieldset>
   )
 }
@@ -125,6 +131,7 @@ export const advancedFields = [
   'nodes',
   'priority',
   'retry',
+  'pause',
   'max_runtime',
   'max_age',
   'rate',
@@ -149,35 +156,41 @@ function ReadingFields({ draft, set, errors }: SectionProps) {
         onChange={(readers) => set({ readers })}
         error={errors.readers}
       />
-      <TextInput
+      <CheckedInput
         label="Reads at once"
         description="Most operations at once on the source, for all readers together. Protects a busy file server."
         placeholder="Automatic"
         inputMode="numeric"
         value={draft.max_reads}
-        onChange={(e) => set({ max_reads: e.currentTarget.value.replace(/\D/g, '') })}
+        check={optional(wholeNumber(0))}
+        onChange={(text) => set({ max_reads: text })}
         error={errors.max_reads}
       />
     </>
   )
 }
 
+const checks = {
+  priority: wholeNumber(-100, 100),
+  attempts: wholeNumber(1),
+  pause: aDuration,
+  max_runtime: aDuration,
+  max_age: aDuration,
+  rate: limitProblem,
+  command_timeout: aDuration,
+  drill_timeout: aDuration,
+}
+
 function AdvancedSection({ draft, set, errors, task }: SectionProps) {
   const nodes = useNodeNames()
-  const entry = (
-    key: 'priority' | 'attempts' | 'pause' | 'max_runtime' | 'max_age' | 'rate' | 'command_timeout' | 'drill_timeout',
-    label: string,
-    placeholder: string,
-    error?: string,
-  ) => (
-    <TextInput
+  const entry = (key: keyof typeof checks, label: string, placeholder: string, error?: string) => (
+    <CheckedInput
       label={label}
       placeholder={placeholder}
       value={draft[key]}
-      onChange={(e) => set({ [key]: e.currentTarget.value })}
+      check={optional(checks[key])}
+      onChange={(text) => set({ [key]: text })}
       error={error}
-      spellCheck={false}
-      autoComplete="off"
     />
   )
   return (
@@ -195,8 +208,8 @@ function AdvancedSection({ draft, set, errors, task }: SectionProps) {
       {draft.kind === 'paths' && <ReadingFields draft={draft} set={set} errors={errors} />}
       <div className="form-row">
         {entry('priority', 'Priority', '-100 to 100', errors.priority)}
-        {entry('attempts', 'Attempts', '1', errors.retry)}
-        {entry('pause', 'Retry delay', '1m')}
+        {entry('attempts', 'Attempts', '1', errors.attempts ?? (errors.pause ? undefined : errors.retry))}
+        {entry('pause', 'Retry delay', '1m', errors.pause)}
       </div>
       <div className="form-row">
         {entry('max_runtime', 'Maximum runtime', 'No limit', errors.max_runtime)}

@@ -11,18 +11,20 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { LabelFilter, useLabelsOf } from '../../components/list/labels'
+import { useSelection } from '../../components/list/useSelection'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
+import { enableTasks, runTasks } from '../../components/runs/tasks'
 import { OriginFilter, SimulationNote } from '../../components/sesam/OriginView'
 import { isRemote, ownedByCluster, refOf } from '../../components/sesam/origin'
 import { useManagedServers } from '../../components/sesam/servers'
 import { labelTexts } from '../../text/lines'
 import { BulkDialog } from './BulkDialog'
 import { TaskCard, taskColumns } from './columns'
-import { useLastBackupUpdates, useRun, useSetEnabled } from './hooks'
+import { useLastBackupUpdates } from './hooks'
 import { enabledValues, taskSearch } from './search'
 import { TaskDrawer } from './TaskDrawer'
 import { TaskFormDrawer } from './TaskForm'
@@ -40,6 +42,7 @@ interface Params {
 
 const listing: Listing<Task, Params> = {
   noun: 'tasks',
+  pollInterval: 60_000, // time alone changes the next runs
   fetch: (query) => unwrap(api.GET('/v1/tasks', { params: { query } })),
   matches: (task, p) =>
     matchesFilter(p.enabled, String(task.enabled)) &&
@@ -51,8 +54,6 @@ const listing: Listing<Task, Params> = {
     a.name !== b.name || a.enabled !== b.enabled || a.schedule !== b.schedule || a.priority !== b.priority,
 }
 
-const noSelection: ReadonlySet<string> = new Set()
-
 /** Lists the tasks. */
 export function TasksPage() {
   const [search, setSearch] = useSearchState(taskSearch)
@@ -63,23 +64,20 @@ export function TasksPage() {
     [q, enabled, client, schedule, label, origin, sort],
   )
   const list = useList(listing, params)
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('tasks', list)
   const [removing, setRemoving] = useState<Task[]>([])
   const [changing, setChanging] = useState<Task[]>([])
   const cannotWrite = useDisabledReason('data:write')
   const cannotRun = useDisabledReason('backups:run')
-  const setEnabled = useSetEnabled()
-  const run = useRun()
   useLastBackupUpdates()
   const liveText = useLiveText()
   const filtered = q !== '' || [enabled, client, schedule, label, origin].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', enabled: [], client: [], schedule: [], label: [], origin: [] })
-  const chosen = list.rows.filter((task) => selected.has(task.id))
+  const chosen = selection.rows
   const managed = useManagedServers().map(({ name }) => name)
   const changeable = chosen.filter((task) => !isRemote(task) || managed.includes(task.origin))
   const own = ownedByCluster(chosen)
   const found = ownedByCluster(list.rows)
-  const selectFailed = (failed: string[]) => setSelected(new Set(failed))
   const openCreateForm = () => setSearch({ edit: newObject, task: '' }, { push: true })
 
   return (
@@ -143,8 +141,7 @@ export function TasksPage() {
           nameOf={(task) => task.name}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           onOpen={(task) => setSearch({ task: refOf(task) }, { push: true })}
           openedId={list.rows.find((task) => refOf(task) === search.task || task.id === search.task)?.id}
           filtered={filtered}
@@ -155,37 +152,30 @@ export function TasksPage() {
             </Empty>
           }
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-          <BulkAction
-            onClick={() => void run(chosen.map((task) => task.id)).then(() => setSelected(noSelection))}
-            disabledReason={cannotRun}
-          >
+        <BulkBar selection={selection}>
+          <BulkAction send={() => runTasks(chosen).then(selection.select)} disabledReason={cannotRun}>
             Run now
           </BulkAction>
-          {own.length > 0 && (
-            <BulkAction onClick={() => setChanging(own)} disabledReason={cannotWrite}>
-              Change…
-            </BulkAction>
-          )}
-          {changeable.length > 0 && (
-            <>
-              <BulkAction
-                onClick={() => void setEnabled(changeable, true).then(selectFailed)}
-                disabledReason={cannotWrite}
-              >
-                Enable
-              </BulkAction>
-              <BulkAction
-                onClick={() => void setEnabled(changeable, false).then(selectFailed)}
-                disabledReason={cannotWrite}
-              >
-                Disable
-              </BulkAction>
-              <BulkAction danger onClick={() => setRemoving(changeable)} disabledReason={cannotWrite}>
-                Remove
-              </BulkAction>
-            </>
-          )}
+          <BulkAction only={own} onClick={() => setChanging(own)} disabledReason={cannotWrite}>
+            Change…
+          </BulkAction>
+          <BulkAction
+            only={changeable}
+            send={() => enableTasks(changeable, true).then(selection.select)}
+            disabledReason={cannotWrite}
+          >
+            Enable
+          </BulkAction>
+          <BulkAction
+            only={changeable}
+            send={() => enableTasks(changeable, false).then(selection.select)}
+            disabledReason={cannotWrite}
+          >
+            Disable
+          </BulkAction>
+          <BulkAction danger only={changeable} onClick={() => setRemoving(changeable)} disabledReason={cannotWrite}>
+            Remove
+          </BulkAction>
         </BulkBar>
       </div>
       <TaskDrawer
@@ -206,12 +196,11 @@ export function TasksPage() {
       />
       <BulkDialog tasks={changing} onClose={() => setChanging([])} />
       <RemoveDialog
-        noun="tasks"
         singularNoun="task"
         objects={removing}
         remove={(task) => unwrap(api.DELETE('/v1/tasks/{task}', { params: { path: { task } } }))}
         onClose={() => setRemoving([])}
-        onDone={selectFailed}
+        onDone={selection.select}
       >
         {removing.some(isRemote) && <p>A server’s task is removed there. If it has savesets, it is only disabled.</p>}
         {!removing.every(isRemote) && (

@@ -1,4 +1,6 @@
 import { Checkbox, PasswordInput, TextInput } from '@mantine/core'
+import { CheckedInput } from '../../components/form/CheckedInput'
+import { aDuration, optional } from '../../components/form/checks'
 import type { Workload } from '../../text/source'
 import type { SectionProps } from './draft'
 
@@ -39,15 +41,17 @@ export function WorkloadFields(props: SectionProps & PasswordProps & { kind: Wor
             value={password}
             onChange={(e) => setPassword(e.currentTarget.value)}
           />
-          <TextInput
+          <CheckedInput
             label="Keep the log for"
             description="Any moment of that time can be restored, such as 7d or 36h."
             value={draft.keep_log}
-            onChange={(e) => set({ keep_log: e.currentTarget.value })}
+            check={optional(aDuration)}
+            onChange={(text) => set({ keep_log: text })}
             error={errors.keep_log}
           />
           <TextInput
             label="Replication slot"
+            error={errors.slot}
             description="Only if Patroni manages the slots."
             value={draft.slot}
             onChange={(e) => set({ slot: e.currentTarget.value })}

@@ -27,7 +27,7 @@ export function bulkChange(draft: BulkDraft, task: Task): Schemas['TaskChange'] 
   const change: Schemas['TaskChange'] = {}
   if (draft.schedule !== null) change.schedule = draft.schedule
 
-  for (const rule of rules.filter((rule) => /^\d+$/.test(draft.retention[rule])))
+  for (const rule of rules.filter((rule) => /^\d+$/.test(draft.retention[rule].trim())))
     change.retention = { ...task.retention, ...change.retention, [rule]: Number(draft.retention[rule]) }
 
   if (draft.addLabels.trim() || draft.removeLabels.trim())

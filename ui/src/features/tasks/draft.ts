@@ -1,8 +1,8 @@
 import type { Task, TaskInput } from '../../api/types'
 import type { FieldTexts } from '../../components/form/ConflictQuestion'
-import { readersDraft, readersOf, readersProblem } from '../../components/runs/readers'
+import { readersDraft, readersOf } from '../../components/runs/readers'
 import { apiDuration, parseDuration, shortDuration } from '../../text/durations'
-import { limitOf, limitProblem, limitText, mebibyte } from '../../text/format'
+import { limitOf, limitText, mebibyte } from '../../text/format'
 import { changedFields, labelLines, labelsOf, lines } from '../../text/lines'
 import { logText, type RuleName, retentionDraft, retentionOf } from '../../text/retention'
 import { type Workload, workloadOf, workloads } from '../../text/source'
@@ -129,7 +129,7 @@ export function draftOf(task: Task): Draft {
     nodes: task.nodes,
     priority: String(task.priority),
     attempts: retry.attempts > 1 ? String(retry.attempts) : '',
-    pause: shortDuration(retry.pause ?? ''),
+    pause: retry.attempts > 1 ? shortDuration(retry.pause ?? '') : '',
     max_runtime: shortDuration(task.max_runtime),
     max_age: shortDuration(task.max_age),
     rate: limitText(constantRate, mebibyte),
@@ -184,7 +184,7 @@ function sourceOf(draft: Draft): Task['source'] {
 
 /** Returns NaN for a text that is no duration. */
 function logHours({ kind, keep_log }: Draft): number {
-  if (kind !== 'postgres' || keep_log.trim() === '') return 0
+  if (kind !== 'postgres' || ['', '0'].includes(keep_log.trim())) return 0
   return (parseDuration(apiDuration(keep_log)) ?? Number.NaN) / parseDuration('1h')!
 }
 
@@ -196,7 +196,7 @@ export function keptBy(draft: Draft): Task['retention'] {
 
 /** Converts the form fields to a request. */
 export function inputOf(draft: Draft): TaskInput {
-  const attempts = Number(draft.attempts) || 0
+  const attempts = Number(draft.attempts)
   const rate = limitOf(draft.rate, mebibyte)
   return {
     name: draft.name.trim(),
@@ -206,7 +206,7 @@ export function inputOf(draft: Draft): TaskInput {
     schedule: draft.schedule,
     retention: keptBy(draft),
     nodes: draft.nodes,
-    priority: Number(draft.priority) || 0,
+    priority: Number(draft.priority),
     retry: { attempts, ...(attempts > 1 && draft.pause.trim() && { pause: apiDuration(draft.pause) }) },
     max_runtime: apiDuration(draft.max_runtime),
     max_age: apiDuration(draft.max_age),
@@ -256,17 +256,11 @@ export function fieldProblems(draft: Draft): Partial<Record<keyof Draft, string>
     const origins = lines(draft.as)
     if (origins.some((path) => !path.startsWith('/'))) found.as = 'Paths must begin with /'
     else if (origins.length > 0 && origins.length !== paths.length) found.as = 'Enter one line for each path'
-
-    const badReaders = readersProblem(draft.readers)
-    if (badReaders) found.readers = badReaders
   } else if (draft[draft.kind].trim() === '') {
     found[draft.kind] = `Enter a ${draft.kind === 'command' ? 'command' : workloads[draft.kind]}`
   }
 
-  if (Number.isNaN(logHours(draft))) found.keep_log = 'Enter days or hours, such as 7d'
-
-  const rateProblem = limitProblem(draft.rate)
-  if (rateProblem) found.rate = rateProblem
+  if (draft.pause.trim() && Number(draft.attempts) < 2) found.pause = 'A delay needs more than one attempt'
 
   return found
 }

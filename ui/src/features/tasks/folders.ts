@@ -1,17 +1,18 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
-import { useBackupManagers } from '../../components/form/names'
+import type { Task } from '../../api/types'
+import { clientQuery, useBackupManagers } from '../../components/form/names'
 import type { Draft } from './draft'
 
 /** The node whose folders a task can back up, or a client whose node the server chooses. */
 export type FolderSource = { node: string } | { client: string }
 
 /** Returns the node or client whose folders the form shows, or undefined before a client is chosen. */
-export function useFolderSource(draft: Draft): FolderSource | undefined {
+export function useFolderSource(draft: Draft, task: Task | undefined): FolderSource | undefined {
   const managers = useBackupManagers().data?.items ?? []
   if (draft.client === '') return undefined
   if (draft.nodes[0]) return { node: draft.nodes[0] }
+  if (task?.home) return { node: task.home.node }
   if (!draft.new_client) return { client: draft.client }
   const node = managers.find(({ status }) => status === 'online') ?? managers[0]
   return node && { node: node.name }
@@ -24,8 +25,7 @@ export function useFolderSource(draft: Draft): FolderSource | undefined {
 export function useHasNoAgent(draft: Draft): boolean | undefined {
   const { client, new_client: isNew } = draft
   const { data, isError } = useQuery({
-    queryKey: keys.one('clients', client),
-    queryFn: () => unwrap(api.GET('/v1/clients/{client}', { params: { path: { client } } })),
+    ...clientQuery(client),
     enabled: client !== '' && !isNew,
   })
 

@@ -1,15 +1,15 @@
-import { MultiSelect, Select, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { Checkbox, MultiSelect, Select, TextInput } from '@mantine/core'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
-import { hasRight, useMe, useRight } from '../../api/session'
+import { hasRight } from '../../api/rights'
+import { useMe, useRight } from '../../api/session'
 import { LimitFields, limitDraft, limitInput } from '../../components/access/LimitFields'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useUserNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { JoinForm } from '../../components/nodes/JoinForm'
 import { SecretOnce } from '../../components/page/Secret'
 import { changedFields } from '../../text/lines'
@@ -48,42 +48,42 @@ const tokenRights = `backups:read backups:run backups:restore backups:delete dat
   cluster:read events:read users:read groups:read tokens:read certificates:read certificates:write`.split(/\s+/)
 
 function ApiTokenForm({ onClose }: { onClose: () => void }) {
-  const queries = useQueryClient()
   const { user: self, rights: own } = useMe()
   const me = self.name
   const mayCreateAny = useRight('tokens:write')
-  const users = useUserNames(useRight('users:read') && mayCreateAny)
+  const users = useUserNames().filter(() => mayCreateAny)
+  const [hasAllRights, setHasAllRights] = useState(false) // an empty list must never mean that by accident
   const form = useDraft('api-tokens/new', { name: '', user: me, ttl: '720h', rights: [] as string[], ...limitDraft() })
   const { name, user, ttl, rights } = form.values
   const [token, setToken] = useState('')
   const { busy, problem, send } = useSend()
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const body = {
         name: name.trim(),
         ...(ttl && { ttl }),
         ...(user !== me && { user }),
-        ...(rights.length > 0 && { rights }),
+        ...(!hasAllRights && { rights }),
         ...changedFields(limitInput(limitDraft()), limitInput(form.values)),
       }
-      const created = await unwrap(api.POST('/v1/api-tokens', { body, headers: { 'Bcm-Request-Id': requestKey } }))
-      await queries.invalidateQueries({ queryKey: keys.all('api-tokens') })
+      const created = await unwrap(api.POST('/v1/api-tokens', { body }))
       form.forget()
       setToken(created.token)
     })
-  }
   if (token)
     return (
       <SecretOnce
         label={`API token for ${user}`}
         text={token}
-        note="Programs send it in the header “Authorization: Bearer …”. The bcm command reads it from BCM_TOKEN."
+        note={
+          `It has ${hasAllRights ? 'all rights of its user' : `only the rights ${rights.join(', ')}`}. ` +
+          'Programs send it in the header “Authorization: Bearer …”. The bcm command reads it from BCM_TOKEN.'
+        }
         onClose={onClose}
       />
     )
   return (
-    <form className="dialog" onSubmit={submit}>
+    <ChangeForm name="create-token" className="dialog" onSubmit={submit}>
       <TextInput
         label="Description"
         placeholder="Optional"
@@ -111,24 +111,34 @@ function ApiTokenForm({ onClose }: { onClose: () => void }) {
         />
       </div>
       <MultiSelect
-        label="Only these rights"
-        placeholder={rights.length === 0 && mayCreateAny ? 'All rights of the user' : undefined}
+        label="Rights"
+        error={problem?.fields.rights}
+        placeholder={rights.length === 0 && !hasAllRights ? 'Choose at least one' : undefined}
+        disabled={hasAllRights}
         data={tokenRights.filter((right) => hasRight(own, right))}
         value={rights}
         onChange={(rights) => form.set({ rights })}
       />
-      <LimitFields values={form.values} set={form.set} />
+      {mayCreateAny && (
+        <Checkbox
+          size="xs"
+          label="All rights of the user"
+          checked={hasAllRights}
+          onChange={(event) => setHasAllRights(event.currentTarget.checked)}
+        />
+      )}
+      <LimitFields values={form.values} set={form.set} errors={problem?.fields} />
       <p className="cell-muted">
         The token never has more rights than its user. It ends when the user is disabled or removed.
       </p>
       <FormFoot
         submitLabel="Create"
         busy={busy}
+        disabled={!hasAllRights && rights.length === 0}
         problem={problem}
-        fields={['name', 'user', 'ttl']}
         draft={form}
         onCancel={onClose}
       />
-    </form>
+    </ChangeForm>
   )
 }

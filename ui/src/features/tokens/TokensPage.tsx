@@ -1,11 +1,11 @@
 import { SegmentedControl } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { type Listing, useList } from '../../api/list'
-import { keys } from '../../api/queries'
 import { useDisabledReason, useRight } from '../../api/session'
 import type { APIToken, JoinToken } from '../../api/types'
+import { limitSummary } from '../../components/access/LimitFields'
+import { sendEach } from '../../components/change/sendEach'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
 import { Drawer } from '../../components/dialog/Dialog'
 import { IconPlus } from '../../components/icons'
@@ -13,11 +13,11 @@ import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import type { Column } from '../../components/list/column'
 import { DataGrid } from '../../components/list/DataGrid'
 import { FilterBar } from '../../components/list/FilterBar'
+import { useSelection } from '../../components/list/useSelection'
 import { roleList } from '../../components/nodes/roles'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { Empty } from '../../components/page/Empty'
-import { runForEach } from '../../components/page/notify'
 import { Page } from '../../components/page/Page'
 import { newObject } from '../../components/page/search'
 import { useSearchState } from '../../components/page/useSearchState'
@@ -47,7 +47,6 @@ const descriptions = {
   join: 'Join tokens let new nodes join the grid',
   api: 'API tokens let programs act on behalf of a user',
 }
-const noSelection: ReadonlySet<string> = new Set()
 
 /** Lists join tokens and API tokens. */
 export function TokensPage() {
@@ -105,10 +104,11 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
   )
   const list = useList(listings[kind], params)
   const cannotWrite = useDisabledReason(kind === 'api' ? 'self' : 'tokens:write')
-  const [selected, setSelected] = useState(noSelection)
-  const [opened, setOpened] = useState<Token>()
+  const selection = useSelection(listings[kind].noun, list)
+  const [openedId, setOpenedId] = useState('')
+  const opened = list.rows.find(({ id }) => id === openedId)
   const [revoking, setRevoking] = useState<Token[]>([])
-  const chosen = list.rows.filter((token) => selected.has(token.id) && !token.revoked)
+  const chosen = selection.rows.filter((token) => !token.revoked)
   const filtered = q !== '' || show !== 'good'
   const clear = () => setSearch({ q: '', show: 'good' })
   return (
@@ -139,9 +139,8 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
         nameOf={tokenName}
         sort={sort}
         onSort={(field) => setSearch({ sort: field })}
-        selected={selected}
-        onSelect={setSelected}
-        onOpen={setOpened}
+        selection={selection}
+        onOpen={({ id }) => setOpenedId(id)}
         openedId={opened?.id}
         filtered={filtered}
         onClear={clear}
@@ -151,32 +150,32 @@ function Tokens({ kind, verb, onMake }: { kind: Kind; verb: string; onMake: () =
           </Empty>
         }
       />
-      <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
-        <BulkAction
-          danger
-          onClick={() => setRevoking(chosen)}
-          disabledReason={chosen.length === 0 ? 'The selected tokens are already revoked.' : cannotWrite}
-        >
+      <BulkBar selection={selection}>
+        <BulkAction danger onClick={() => setRevoking(chosen)} only={chosen} disabledReason={cannotWrite}>
           Revoke
         </BulkAction>
+        {chosen.length === 0 && <span>Revoked already</span>}
       </BulkBar>
       <TokenDrawer
         cannotWrite={cannotWrite}
         token={opened}
-        onClose={() => setOpened(undefined)}
+        onClose={() => setOpenedId('')}
         onRevoke={(token) => {
           setRevoking([token])
-          setOpened(undefined)
+          setOpenedId('')
         }}
       />
-      <RevokeDialog
-        kind={kind}
-        tokens={revoking}
-        onClose={() => setRevoking([])}
-        onDone={(failed) => setSelected(new Set(failed))}
-      />
+      <RevokeDialog kind={kind} tokens={revoking} onClose={() => setRevoking([])} onDone={selection.select} />
     </div>
   )
+}
+
+function permissions(token: APIToken): [string, string][] {
+  return [
+    ['User', token.user],
+    ['Rights', token.rights?.length ? token.rights.join(', ') : `All that ${token.user} has`],
+    ['Clients', limitSummary(token)],
+  ]
 }
 
 function TokenDrawer({
@@ -224,9 +223,10 @@ function TokenDrawer({
                     ['Roles', roleList(token.roles)],
                     ['Used', usesText(token)],
                   ] as [string, string][])
-                : ([['User', token.user]] as [string, string][])),
+                : permissions(token)),
               ['Expires', token.expires_at && expiryOf(token) ? dateTime(token.expires_at) : 'never'],
-              ['Created', dateTime(token.created_at)],
+              ['Created', dateTime(token.created_at) + (token.creator ? ` by ${token.creator}` : '')],
+              ['Last use', token.last_used_at ? dateTime(token.last_used_at) : 'none known'],
               ['Token ID', <Code key="id">{token.id}</Code>],
             ]}
           />
@@ -245,10 +245,10 @@ interface RevokeProps {
 }
 
 function RevokeDialog({ kind, tokens, onClose, onDone }: RevokeProps) {
-  const queries = useQueryClient()
+  const named = tokens.map((token) => ({ id: token.id, name: token.name || token.id }))
   const confirm = async () => {
-    const failed = await runForEach(
-      tokens.map((token) => token.id),
+    const failed = await sendEach(
+      named,
       (n) => `${plural(n, 'token')} revoked.`,
       (token) => {
         const params = { params: { path: { token } } }
@@ -259,7 +259,6 @@ function RevokeDialog({ kind, tokens, onClose, onDone }: RevokeProps) {
         )
       },
     )
-    await queries.invalidateQueries({ queryKey: keys.all(kind === 'join' ? 'join-tokens' : 'api-tokens') })
     onDone(failed)
   }
   return (
@@ -267,6 +266,7 @@ function RevokeDialog({ kind, tokens, onClose, onDone }: RevokeProps) {
       opened={tokens.length > 0}
       onClose={onClose}
       title={`Revoke ${tokens.length === 1 ? tokenName(tokens[0]!) : plural(tokens.length, 'token')}?`}
+      objects={tokens.length > 1 ? named : undefined}
       confirmLabel="Revoke"
       onConfirm={confirm}
     >

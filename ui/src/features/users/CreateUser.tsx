@@ -1,14 +1,13 @@
 import { MultiSelect, PasswordInput, TextInput } from '@mantine/core'
-import { useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
+import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { Fold } from '../../components/form/Fold'
 import { FormFoot } from '../../components/form/FormFoot'
 import { useServerNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { notifySuccess } from '../../components/page/notify'
 import { useGroups } from './hooks'
 import { ServerFields } from './ServerFields'
@@ -28,12 +27,10 @@ export function CreateUser({ opened, onClose }: Props) {
   )
 }
 
-const fields = ['name', 'full_name', 'password', 'groups'] as const
 const everywhere: ServersDraft = { all_servers: true, accounts: [] }
 const empty = { name: '', full_name: '', password: '', groups: [] as string[], ...everywhere }
 
 function Form({ onClose }: { onClose: () => void }) {
-  const queries = useQueryClient()
   const known = useGroups()
   const form = useDraft('users/new', empty, ['password'])
   const { name, full_name, password, groups, all_servers, accounts } = form.values
@@ -51,11 +48,10 @@ function Form({ onClose }: { onClose: () => void }) {
     ...(submitted && lacksGroup && { groups: 'Choose a group' }),
   }
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
+  const submit = () => {
     setSubmitted(true)
     if (name.trim() === '' || password === '' || lacksGroup) return
-    void send(async (requestKey) => {
+    void send(async () => {
       const body = {
         name: name.trim(),
         password,
@@ -63,8 +59,7 @@ function Form({ onClose }: { onClose: () => void }) {
         ...(full_name.trim() && { full_name: full_name.trim() }),
         ...(!isEverywhere && { servers: serversBody(everywhere, form.values) }),
       }
-      const user = await unwrap(api.POST('/v1/users', { body, headers: { 'Bcm-Request-Id': requestKey } }))
-      await queries.invalidateQueries({ queryKey: keys.all('users') })
+      const user = await unwrap(api.POST('/v1/users', { body }))
       notifySuccess(`User ${user.name} created.`)
       notifyUnreached([user])
       form.forget()
@@ -73,7 +68,7 @@ function Form({ onClose }: { onClose: () => void }) {
   }
 
   return (
-    <form onSubmit={submit} className="dialog" noValidate>
+    <ChangeForm name="create-user" onSubmit={submit} className="dialog">
       <TextInput
         label="Name"
         autoComplete="off"
@@ -120,8 +115,8 @@ function Form({ onClose }: { onClose: () => void }) {
           <ServerFields values={form.values} onChange={form.set} />
         </Fold>
       )}
-      <FormFoot submitLabel="Create" busy={busy} problem={problem} fields={fields} draft={form} onCancel={onClose} />
-    </form>
+      <FormFoot submitLabel="Create" busy={busy} problem={problem} draft={form} onCancel={onClose} />
+    </ChangeForm>
   )
 }
 

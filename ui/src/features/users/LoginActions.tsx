@@ -1,7 +1,5 @@
-import { useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
@@ -22,7 +20,6 @@ export function loginFacts(user: User): [string, string][] {
 
 /** Removes the second factors of a user who has lost them. */
 export function ResetFactors({ user }: { user: User }) {
-  const queries = useQueryClient()
   const cannotWrite = useDisabledReason('users:write')
   const [opened, setOpened] = useState(false)
   if (!user.factors) return null
@@ -39,7 +36,6 @@ export function ResetFactors({ user }: { user: User }) {
         confirmLabel="Remove"
         onConfirm={async () => {
           await unwrap(api.DELETE('/v1/users/{user}/factors', { params: { path: { user: user.id } } }))
-          await queries.invalidateQueries({ queryKey: keys.all('users') })
         }}
       >
         <p>Their password is then enough to log in. Make sure that they have asked for this themselves.</p>

@@ -7,6 +7,7 @@ import type { Column } from '../../components/list/column'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
 import { fitColumns, useWidth } from '../../components/list/fitColumns'
+import { useSelection } from '../../components/list/useSelection'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
 import { useSearchState } from '../../components/page/useSearchState'
@@ -19,7 +20,6 @@ import { RemoveUsers } from './RemoveUsers'
 import { peopleSearch } from './search'
 import { UserDrawer } from './UserDrawer'
 
-const noSelection: ReadonlySet<string> = new Set()
 const scrollbarWidth = 20
 
 function gridText(user: User): string {
@@ -67,10 +67,9 @@ export function PeoplePage() {
     userListing,
     useMemo(() => ({ q: q || undefined, differs, sort }), [q, differs, sort]),
   )
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('users', list)
   const [removing, setRemoving] = useState<User[]>([])
-  const chosen = list.rows.filter(({ id }) => selected.has(id))
-  const deselect = () => setSelected(noSelection)
+  const chosen = selection.rows
 
   const card = useRef<HTMLDivElement>(null)
   const width = useWidth(card) - scrollbarWidth
@@ -113,16 +112,15 @@ export function PeoplePage() {
           csvRows={async (users) => users.flatMap(({ name, accounts }) => accounts.map((a) => ({ user: name, ...a })))}
           sort={sort}
           onSort={(sort) => setSearch({ sort })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           onOpen={(user) => setSearch({ user: refOf(user) }, { push: true })}
           openedId={list.rows.find((user) => refOf(user) === opened)?.id}
           filtered={filtered}
           onClear={clear}
           empty={<Empty title="No people yet" />}
         />
-        <BulkBar selected={chosen.length} onClear={deselect}>
-          <Decisions users={chosen} servers={server} button={BulkAction} onDone={deselect} />
+        <BulkBar selection={selection}>
+          <Decisions users={chosen} servers={server} button={BulkAction} onDone={selection.clear} />
         </BulkBar>
       </div>
       <UserDrawer

@@ -1,11 +1,7 @@
-import { useQueryClient } from '@tanstack/react-query'
-import { api, unwrap } from '../../api/client'
-import { keys } from '../../api/queries'
 import type { User } from '../../api/types'
 import { ConfirmTyped } from '../../components/dialog/ConfirmTyped'
-import { notifyWarning, runForEach } from '../../components/page/notify'
 import { plural } from '../../text/format'
-import { unendedLines, unendedTitle } from './servers'
+import { removeUsers } from './change'
 import { Unended } from './Unended'
 
 interface Props {
@@ -17,19 +13,7 @@ interface Props {
 
 /** Removes users permanently. */
 export function RemoveUsers({ users, onClose, onDone }: Props) {
-  const queries = useQueryClient()
   const singleUser = users.length === 1 ? users[0] : undefined
-  const confirm = async () => {
-    const failed = await runForEach(
-      users.map((user) => user.id),
-      (n) => `${plural(n, 'user')} removed.`,
-      (user) => unwrap(api.DELETE('/v1/users/{user}', { params: { path: { user } } })),
-    )
-    notifyWarning(unendedTitle, unendedLines(users.filter(({ id }) => !failed.includes(id))))
-    onDone(failed)
-    await queries.invalidateQueries({ queryKey: ['users', 'list'] })
-    void queries.invalidateQueries({ queryKey: keys.stats })
-  }
   return (
     <ConfirmTyped
       opened={users.length > 0}
@@ -37,7 +21,8 @@ export function RemoveUsers({ users, onClose, onDone }: Props) {
       title={singleUser ? `Remove ${singleUser.name}?` : `Remove ${plural(users.length, 'user')}?`}
       phrase={singleUser ? singleUser.name : `remove ${users.length}`}
       confirmLabel="Remove"
-      onConfirm={confirm}
+      objects={singleUser ? undefined : users}
+      onConfirm={() => removeUsers(users).then(onDone)}
     >
       <p>
         {singleUser ? 'The user' : 'These users'} will no longer be able to log in, and open sessions end immediately.

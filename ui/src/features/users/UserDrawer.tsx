@@ -1,34 +1,36 @@
 import { MultiSelect, PasswordInput } from '@mantine/core'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type FormEvent, useState } from 'react'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import { api, unwrap } from '../../api/client'
 import { asProblem } from '../../api/problem'
-import { keys } from '../../api/queries'
+import { keys, objectQuery } from '../../api/queries'
 import { useDisabledReason } from '../../api/session'
 import type { User } from '../../api/types'
 import { EventList } from '../../components/access/EventList'
+import { useSend } from '../../components/change/useSend'
 import { DetailsDrawer } from '../../components/dialog/DetailsDrawer'
 import { useEscape } from '../../components/dialog/useEscape'
+import { ChangeForm } from '../../components/form/ChangeForm'
 import { FormFoot } from '../../components/form/FormFoot'
 import { equal } from '../../components/form/merge'
 import { useServerNames } from '../../components/form/names'
 import { useDraft } from '../../components/form/useDraft'
-import { useSend } from '../../components/form/useSend'
 import { Action } from '../../components/page/Action'
 import { Code, Details } from '../../components/page/Details'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
-import { notifySuccess } from '../../components/page/notify'
 import { Accounts } from '../../components/sesam/Accounts'
 import { OriginNote, originFacts } from '../../components/sesam/OriginView'
 import { isRemote, originName } from '../../components/sesam/origin'
 import { capitalise, dateTime } from '../../text/format'
 import { NoGroup } from './CreateUser'
+import { enableUsers, reportUserChange } from './change'
 import { UserBadge, type UserSync, userSyncText } from './columns'
 import { Decisions } from './Decisions'
-import { useGroups, useSetEnabled } from './hooks'
+import { useGroups } from './hooks'
 import { loginFacts, ResetFactors } from './LoginActions'
+import { ProfileForm } from './ProfileForm'
 import { ServerFields } from './ServerFields'
-import { accountsText, notifyUnreached, serversBody, serversDraft } from './servers'
+import { accountsText, serversBody, serversDraft } from './servers'
 import { Unended } from './Unended'
 
 interface Props {
@@ -41,9 +43,7 @@ interface Props {
 /** Drawer with the details of one user. */
 export function UserDrawer({ user, onClose, onRemove }: Props) {
   const query = useQuery({
-    queryKey: keys.one('users', user),
-    queryFn: () => unwrap(api.GET('/v1/users/{user}', { params: { path: { user } } })),
-    enabled: user !== '',
+    ...objectQuery('users', user, (user) => unwrap(api.GET('/v1/users/{user}', { params: { path: { user } } }))),
     refetchInterval: ({ state }) => (state.data?.accounts.length ? 5000 : false),
   })
   return (
@@ -67,19 +67,21 @@ export function UserDrawer({ user, onClose, onRemove }: Props) {
 
 function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }) {
   const disabledReason = useDisabledReason('users:write')
-  const setEnabled = useSetEnabled()
-  const [editing, setEditing] = useState<'groups' | 'servers' | 'password'>()
+  const [editing, setEditing] = useState<'profile' | 'groups' | 'servers' | 'password'>()
   const hasServers = useServerNames().length > 0
   const done = () => setEditing(undefined)
   useEscape(editing !== undefined, done)
   return (
     <div className="drawer">
       <div className="drawer-actions">
-        <Action onClick={() => void setEnabled([user], !user.enabled)} disabledReason={disabledReason}>
+        <Action send={() => enableUsers([user], !user.enabled)} disabledReason={disabledReason}>
           {user.enabled ? 'Disable' : 'Enable'}
         </Action>
         {!user.provider && (
           <>
+            <Action onClick={() => setEditing('profile')} disabledReason={disabledReason}>
+              Edit name and e-mail
+            </Action>
             <Action onClick={() => setEditing('groups')} disabledReason={disabledReason}>
               Edit groups
             </Action>
@@ -102,6 +104,7 @@ function Body({ user, onRemove }: { user: User; onRemove: (user: User) => void }
       {(editing === 'groups' || editing === 'servers') && (
         <Access key={editing} part={editing} user={user} onDone={done} />
       )}
+      {editing === 'profile' && <ProfileForm user={user} onDone={done} />}
       {editing === 'password' && <Password user={user} onDone={done} />}
       <Details
         rows={[
@@ -185,18 +188,16 @@ const texts = { accounts: { label: 'Servers', show: accountsText } }
 
 /** Edits the groups or servers of a user. Unchanged groups are not sent, because all accounts would get them. */
 function Access({ user, part, onDone }: EditProps & { part: 'groups' | 'servers' }) {
-  const queries = useQueryClient()
   const groups = useGroups()
   const form = useDraft(`users/${user.id}/${part}`, draftOf(user))
   const { groups: values } = form.values
   const ownGroups = serversDraft(user).accounts.filter(({ follow }) => !follow)
   const { busy, problem, send } = useSend()
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async (requestKey) => {
+  const submit = () =>
+    send(async () => {
       const params = { path: { user: user.id } }
-      const saved = await form.save(requestKey, {
+      const saved = await form.save({
         read: () => unwrap(api.GET('/v1/users/{user}', { params })),
         draftOf,
         write: async ({ current, before, after, headers }) => {
@@ -207,16 +208,13 @@ function Access({ user, part, onDone }: EditProps & { part: 'groups' | 'servers'
         },
       })
 
-      await queries.invalidateQueries({ queryKey: keys.all('users') })
-      notifySuccess(`${capitalise(part)} of ${user.name} updated.`)
-      notifyUnreached([saved])
+      reportUserChange(`${capitalise(part)} of ${user.name} updated.`, saved)
       form.forget()
       onDone()
     })
-  }
 
   return (
-    <form className="dialog drawer-form" onSubmit={submit}>
+    <ChangeForm name="user-access" className="dialog drawer-form" onSubmit={submit}>
       {part === 'servers' ? (
         <ServerFields values={form.values} onChange={form.set} />
       ) : (
@@ -226,6 +224,7 @@ function Access({ user, part, onDone }: EditProps & { part: 'groups' | 'servers'
             data={groups.map((group) => group.name)}
             value={values}
             onChange={(groups) => form.set({ groups })}
+            error={problem?.fields.groups}
             searchable
             hidePickedOptions
           />
@@ -236,29 +235,25 @@ function Access({ user, part, onDone }: EditProps & { part: 'groups' | 'servers'
         </>
       )}
       <FormFoot submitLabel="Save" busy={busy} problem={problem} draft={form} texts={texts} onCancel={onDone} />
-    </form>
+    </ChangeForm>
   )
 }
 
 function Password({ user, onDone }: EditProps) {
-  const queries = useQueryClient()
   const [password, setPassword] = useState('')
   const { busy, problem, send } = useSend()
 
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void send(async () => {
-      await unwrap(api.PATCH('/v1/users/{user}', { params: { path: { user: user.id } }, body: { password } }))
+  const submit = () =>
+    send(async () => {
+      const params = { path: { user: user.id } }
+      const saved = await unwrap(api.PATCH('/v1/users/{user}', { params, body: { password } }))
 
-      await queries.invalidateQueries({ queryKey: keys.all('users') })
-      notifySuccess(`Password of ${user.name} set.`)
-      notifyUnreached([user])
+      reportUserChange(`Password of ${user.name} set.`, saved)
       onDone()
     })
-  }
 
   return (
-    <form className="dialog drawer-form" onSubmit={submit}>
+    <ChangeForm name="user-password" className="dialog drawer-form" onSubmit={submit}>
       <PasswordInput
         label="New password"
         description="At least 12 characters. The user’s sessions will end."
@@ -269,27 +264,17 @@ function Password({ user, onDone }: EditProps) {
         visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
         data-autofocus
       />
-      <FormFoot
-        submitLabel="Save"
-        busy={busy}
-        disabled={password === ''}
-        problem={problem}
-        fields={['password']}
-        onCancel={onDone}
-      />
-    </form>
+      <FormFoot submitLabel="Save" busy={busy} disabled={password === ''} problem={problem} onCancel={onDone} />
+    </ChangeForm>
   )
 }
 
 function Events({ user }: { user: User }) {
-  const cannotReadEvents = useDisabledReason('events:read')
   const query = { object: [user.id], sort: '-created_at', limit: 20 }
   const events = useQuery({
     queryKey: keys.top('events', query),
     queryFn: () => unwrap(api.GET('/v1/events', { params: { query } })),
-    enabled: cannotReadEvents === undefined,
   })
-  if (cannotReadEvents !== undefined) return <p className="cell-muted">{cannotReadEvents}</p>
   if (events.error) return <ErrorPanel problem={asProblem(events.error)} onRetry={() => void events.refetch()} />
   return <EventList events={events.data?.items ?? []} loading={events.isPending} />
 }

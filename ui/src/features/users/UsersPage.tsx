@@ -8,7 +8,7 @@ import { IconPlus } from '../../components/icons'
 import { BulkAction, BulkBar } from '../../components/list/BulkBar'
 import { DataGrid } from '../../components/list/DataGrid'
 import { Filter, FilterBar } from '../../components/list/FilterBar'
-import { useSelectedRows } from '../../components/list/useSelectedRows'
+import { useSelection } from '../../components/list/useSelection'
 import { Action } from '../../components/page/Action'
 import { Empty } from '../../components/page/Empty'
 import { Page } from '../../components/page/Page'
@@ -17,14 +17,13 @@ import { useSearchState } from '../../components/page/useSearchState'
 import { OriginFilter } from '../../components/sesam/OriginView'
 import { isRemote, refOf } from '../../components/sesam/origin'
 import { CreateUser } from './CreateUser'
+import { enableUsers } from './change'
 import { columnsWithoutSync, UserCard, type UserSync, userColumns, userSyncText } from './columns'
-import { useGroups, useSetEnabled } from './hooks'
+import { useGroups } from './hooks'
 import { userListing } from './listing'
 import { RemoveUsers } from './RemoveUsers'
 import { userSearch } from './search'
 import { UserDrawer } from './UserDrawer'
-
-const noSelection: ReadonlySet<string> = new Set()
 
 /** Lists the users. */
 export function UsersPage() {
@@ -35,17 +34,16 @@ export function UsersPage() {
     [q, enabled, group, origin, sync, sort],
   )
   const list = useList(userListing, params)
-  const [selected, setSelected] = useState(noSelection)
+  const selection = useSelection('users', list)
   const [removing, setRemoving] = useState<User[]>([])
   const disabledReason = useDisabledReason('users:write')
-  const setEnabled = useSetEnabled()
   const liveText = useLiveText()
   const groups = useGroups()
   const servers = useServerNames()
   const filtered = q !== '' || [enabled, group, origin, sync].some((values) => values.length > 0)
   const clear = () => setSearch({ q: '', enabled: [], group: [], origin: [], sync: [] })
-  const chosen = useSelectedRows('users', list.rows, selected)
-  const change = async (to: boolean) => setSelected(new Set(await setEnabled(chosen, to)))
+  const chosen = selection.rows
+  const change = (to: boolean) => enableUsers(chosen, to).then(selection.select)
 
   return (
     <Page
@@ -104,8 +102,7 @@ export function UsersPage() {
           nameOf={(user) => user.name}
           sort={sort}
           onSort={(field) => setSearch({ sort: field })}
-          selected={selected}
-          onSelect={setSelected}
+          selection={selection}
           isReadOnly={isRemote}
           onOpen={(user) => setSearch({ user: refOf(user) }, { push: true })}
           openedId={list.rows.find((user) => refOf(user) === search.user || user.id === search.user)?.id}
@@ -113,14 +110,14 @@ export function UsersPage() {
           onClear={clear}
           empty={<Empty title="No users yet" />}
         />
-        <BulkBar selected={selected.size} onClear={() => setSelected(noSelection)}>
+        <BulkBar selection={selection}>
           {chosen.some((user) => !user.enabled) && (
-            <BulkAction onClick={() => void change(true)} disabledReason={disabledReason}>
+            <BulkAction send={() => change(true)} disabledReason={disabledReason}>
               Enable
             </BulkAction>
           )}
-          {chosen.some((user) => user.enabled) && (
-            <BulkAction onClick={() => void change(false)} disabledReason={disabledReason}>
+          {chosen.some((user) => user.enabled || user.accounts.some(({ enabled }) => enabled)) && (
+            <BulkAction send={() => change(false)} disabledReason={disabledReason}>
               Disable
             </BulkAction>
           )}
@@ -139,7 +136,7 @@ export function UsersPage() {
         users={removing}
         onClose={() => setRemoving([])}
         onDone={(failed) => {
-          setSelected(new Set(failed))
+          selection.select(failed)
           if (failed.length === 0) setSearch({ user: '' })
         }}
       />

@@ -45,6 +45,20 @@ function Differences({ user }: { user: User }) {
   )
 }
 
+/** Names the servers whose account has the other status, since the filter finds the user by that too. */
+function OtherStatus({ user }: { user: User }) {
+  const others = user.accounts.filter(
+    ({ state, enabled }) => !['missing', 'unknown'].includes(state) && enabled !== user.enabled,
+  )
+  return (
+    others.length > 0 && (
+      <span className="cell-warn account-differences">
+        {user.enabled ? 'Disabled' : 'Enabled'} on <ServerNames servers={others.map(({ server }) => server)} brief />
+      </span>
+    )
+  )
+}
+
 const hasServerGroups = (user: User) => user.accounts.some(({ groups }) => groups.length > 0)
 
 /** The ids of a server's users differ only in their last part. */
@@ -64,7 +78,18 @@ export const userColumns: Column<User>[] = [
       </span>
     ),
   },
-  { id: 'enabled', title: 'Status', width: '108px', sort: 'enabled', cell: (user) => <UserBadge user={user} /> },
+  {
+    id: 'enabled',
+    title: 'Status',
+    width: 'minmax(108px, 0.9fr)',
+    sort: 'enabled',
+    cell: (user) => (
+      <>
+        <UserBadge user={user} />
+        <OtherStatus user={user} />
+      </>
+    ),
+  },
   {
     id: 'groups',
     title: 'Groups',
@@ -142,7 +167,7 @@ export function UserCard({ user }: { user: User }) {
       </span>
       <span className="card-note">
         {user.groups.join(', ') || (hasServerGroups(user) ? 'Groups only on servers' : 'No groups')}{' '}
-        <Differences user={user} />
+        <Differences user={user} /> <OtherStatus user={user} />
       </span>
       <span className="card-side">
         <Ago at={user.created_at} />

@@ -1,6 +1,7 @@
 import type { Account, Schemas, User } from '../../api/types'
 import { equal } from '../../components/form/merge'
 import { notifyWarning } from '../../components/page/notify'
+import { isRemote } from '../../components/sesam/origin'
 import { mergeServers } from '../../components/sesam/ServerNames'
 
 /** The settings of a user's account on one server. */
@@ -57,18 +58,33 @@ export function accountsText(accounts: AccountDraft[]): string {
   return accounts.map(describe).join(', ')
 }
 
-function linesAbout(users: User[], reasonOf: (account: Account) => string | false | undefined): string[] {
-  const accounts = users.flatMap((user) => user.accounts?.filter(reasonOf) ?? []) // an older leader sends none
-  return mergeServers(accounts, (a) => [a.name, reasonOf(a)]).map(
-    (a) => `${a.name} on ${a.servers.join(', ')}: ${reasonOf(a)}`,
-  )
+function linesAbout(users: User[], reasonOf: (account: Account, user: User) => string | false | undefined): string[] {
+  const accounts = users.flatMap((user) => user.accounts?.map((a) => ({ ...a, why: reasonOf(a, user) })) ?? [])
+  return mergeServers(
+    accounts.filter(({ why }) => why),
+    (a) => [a.name, a.why],
+  ).map((a) => `${a.name} on ${a.servers.join(', ')}: ${a.why}`)
 }
 
 export const unendedTitle = 'These accounts may still work'
 
+/** Whether a server has yet to disable an account, or to confirm that it is disabled. */
+function isAwaited({ server, state, enabled, differs }: Account, user: User): boolean {
+  const hasEnded = !user.enabled || isRemote(user)
+  return hasEnded && state !== 'local' && Boolean(user.pending?.includes(server)) && (enabled || !differs)
+}
+
+/** Whether one of a user's accounts may end in a moment. */
+export function awaitsServer(user: User): boolean {
+  return user.accounts.some((account) => !account.unended && isAwaited(account, user))
+}
+
 /** Names the accounts that disabling or removing the users doesn't end. */
 export function unendedLines(users: User[]): string[] {
-  return linesAbout(users, ({ unended }) => unended)
+  return linesAbout(
+    users,
+    (account, user) => account.unended ?? (isAwaited(account, user) && 'the server has not confirmed the change'),
+  )
 }
 
 /** Warns about the servers that a change of users doesn't reach. */
