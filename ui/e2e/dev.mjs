@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 export const programs = process.env.BCM_TEST_PROGRAMS ?? join(import.meta.dirname, '../../bin')
 
 /**
- * Starts a grid with `bcm dev`. Returns the content of its dev.json, and a function that stops it.
+ * Starts a grid with `bcm dev`. Returns the content of its dev.json, its folder, and a function that stops it.
  * onExit gets the name of each node whose process ends before that, and the end of its log.
  */
 export async function startDev(onExit, ...flags) {
@@ -37,7 +37,7 @@ export async function startDev(onExit, ...flags) {
     rmSync(dir, { recursive: true, force: true })
   }
 
-  return { file: JSON.parse(readFileSync(join(dir, 'dev.json'), 'utf8')), stop }
+  return { file: JSON.parse(readFileSync(join(dir, 'dev.json'), 'utf8')), dir, stop }
 }
 
 /** Returns the first lines of the panic in a log, or else its last lines. */

@@ -14,7 +14,12 @@ export class Grid {
     this.dead = dead
   }
 
-  /** Sends a request to a manager, by default to the first one that is running. */
+  /**
+   * Sends a request to a manager, by default to the first one that is running.
+   * @param {string} method
+   * @param {string} path
+   * @param {object} [body]
+   */
   ask(method, path, body, manager = this.managers.find((m) => !this.dead.has(m.name))) {
     const headers = { Authorization: `Bearer ${this.admin.token}`, ...(body && { 'Content-Type': 'application/json' }) }
     return new Promise((resolve, reject) => {

@@ -50,6 +50,11 @@ const phone = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, has
 
 /** A browser window for one manager that collects errors and warnings. */
 export class Window {
+  /** @type {import('playwright-core').Page} */
+  page
+  /** @type {import('playwright-core').BrowserContext} */
+  context
+  /** @type {string[]} */
   errors = []
   expected = [/status of 412/] // a form reads its object again if that has changed just before it is saved
   loading = new Set() // requests without a response
@@ -107,7 +112,7 @@ export class Window {
     await this.page.getByLabel('Name').fill(name)
     await this.page.getByLabel('Password', { exact: true }).fill(password)
     await this.page.getByRole('button', { name: 'Log in' }).click()
-    await this.page.getByRole('heading', { name: 'Overview' }).waitFor()
+    await this.page.locator('main#main h1').waitFor()
   }
 
   /** Returns the text of all visible rows. */

@@ -132,7 +132,7 @@ export async function nodes(report, window, grid) {
     await openDialogs(0)
     await page.getByRole('button', { name: 'Add node' }).click()
     await page.reload()
-    await dialog.getByText('Unsaved entries restored.').waitFor()
+    await dialog.getByRole('button', { name: 'Take them back' }).click()
     expect((await dialog.getByLabel('Description').inputValue()) === 'rack 7', 'the description is lost')
     await dialog.getByRole('button', { name: 'Cancel' }).click()
     await openDialogs(0)

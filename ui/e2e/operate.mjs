@@ -51,6 +51,7 @@ export async function operate(report, window, grid) {
     await window.go('/tokens?kind=api')
     await page.getByRole('button', { name: 'Create API token' }).first().click()
     await dialog.getByLabel('Description').fill('e2e script')
+    await dialog.getByLabel('All rights of the user').check()
     await dialog.getByRole('button', { name: 'Create' }).click()
     const token = await dialog.locator('.secret code').innerText()
     const admin = grid.admin

@@ -102,7 +102,7 @@ export async function tasks(report, window, grid) {
     await window.row(name).click()
     await drawer.getByRole('button', { name: 'Edit', exact: true }).click()
     await drawer.getByLabel('Latest').fill('1')
-    await drawer.getByText('2 backups are kept, none deleted.').waitFor()
+    await drawer.getByText('2 backups are kept, none is deleted now.').waitFor()
     await drawer.getByText('less than a day old').waitFor()
     await window.picture('task-retention')
     await drawer.getByRole('button', { name: 'Cancel' }).click()

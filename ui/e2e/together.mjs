@@ -73,6 +73,14 @@ const formsOf = (server, remoteTask) => ({
     theirs: { full_name: 'Two Gether' },
     hasBoth: (user) => user.groups.includes(name) && user.full_name === 'Two Gether',
   },
+  ProfileForm: {
+    path: `/v1/users/${name}`,
+    page: `/users?user=${name}`,
+    buttons: ['Edit name and e-mail'],
+    type: ['Full name', 'Two People'],
+    theirs: { email: 'two@example.org' },
+    hasBoth: (user) => user.full_name === 'Two People' && user.email === 'two@example.org',
+  },
   ReceiverForm: {
     path: `/v1/receivers/${name}`,
     page: '/notifications',

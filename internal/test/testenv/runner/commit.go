@@ -58,7 +58,7 @@ func heavyPlan(all packages) plan {
 	return plan{
 		lanes: [][]suite{{rest, raceDetector()}},
 		short: []suite{consoleUnitTests()},
-		solo:  []suite{chromium(), goTest("the simulation", simulation)},
+		solo:  []suite{chromium(), wideChromium(), goTest("the simulation", simulation)},
 	}
 }
 

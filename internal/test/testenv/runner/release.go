@@ -34,7 +34,7 @@ func releaseParts(all packages) []part {
 	return []part{
 		{name: "check", readsAllFiles: true, plan: plan{solo: []suite{makeTarget("check")}}},
 		{name: "packages", plan: plan{
-			lanes: [][]suite{{long("Go tests", others...)}, {chromium().withLongTests()}},
+			lanes: [][]suite{{long("Go tests", others...)}, {chromium().withLongTests(), wideChromium()}},
 			short: []suite{consoleUnitTests()},
 		}},
 		{name: "agent", plan: plan{solo: []suite{long("Go tests", agent...)}}},

@@ -107,6 +107,14 @@ func chromium(args ...string) suite {
 	}
 }
 
+// wideChromium returns the suite that goes through all forms, bulk actions and roles of the console.
+func wideChromium() suite {
+	s := chromium()
+	s.name, s.command = "all forms in Chromium", []string{"node", "e2e/wide/run.ts", "--json"}
+
+	return s
+}
+
 func consoleUnitTests() suite {
 	return suite{
 		name:    "unit tests of the console",
