@@ -8,7 +8,6 @@ import { useSend } from '../../components/change/useSend'
 import { Modal } from '../../components/dialog/Dialog'
 import { ChangeForm } from '../../components/form/ChangeForm'
 import { Fold } from '../../components/form/Fold'
-import { useDraft } from '../../components/form/useDraft'
 import { ErrorPanel } from '../../components/page/ErrorPanel'
 import { ConditionNote } from '../../components/runs/BackupView'
 import { DatabaseRestore } from '../../components/runs/DatabaseRestore'
@@ -28,10 +27,8 @@ import {
   isComplete,
   overwriteRules,
   type RestoreOptions,
-  type RiskyOptions,
   replacesFiles,
   restoreBody,
-  safeOptions,
 } from './restoreOptions'
 
 interface Props {
@@ -47,10 +44,10 @@ interface Props {
 export function RestoreDialog({ backup, paths, download, onClose }: Props) {
   const [job, setJob] = useState('')
   const [dry, setDry] = useState(false)
-  const [risky, setRisky] = useState(safeOptions)
+  const [chosen, setChosen] = useState(defaultOptions) // they outlast a dry run, but never the dialog
   const close = () => {
     setJob('')
-    setRisky(safeOptions)
+    setChosen(defaultOptions)
     onClose()
   }
   const original = useOriginalPaths(backup, paths)
@@ -71,8 +68,8 @@ export function RestoreDialog({ backup, paths, download, onClose }: Props) {
           download={download}
           onClose={close}
           onStarted={started}
-          risky={risky}
-          onRisky={setRisky}
+          chosen={chosen}
+          set={(change) => setChosen({ ...chosen, ...change })}
         />
       )}
       {job !== '' && <RestoreProgress id={job} onStarted={started} onBack={() => setJob('')} onClose={close} />}
@@ -94,8 +91,8 @@ function Origin({ backup }: Pick<Props, 'backup'>) {
 
 interface FormProps extends Props {
   onStarted: (job: string, dry: boolean) => void
-  risky: RiskyOptions
-  onRisky: (options: RiskyOptions) => void
+  chosen: RestoreOptions
+  set: (change: Partial<RestoreOptions>) => void
 }
 
 const maxListedPaths = 8
@@ -155,16 +152,14 @@ function FormOfKind(props: FormProps) {
   return <DatabaseRestore backup={data.id} client={data.client} reader={data.node} spans={data.covers} />
 }
 
-function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: FormProps) {
+function Form({ backup, paths, download, onClose, onStarted, chosen, set }: FormProps) {
   const mayDownload = !useMe().no_download
-  const form = useDraft(`restores/${backup}`, defaultOptions)
-  const { set } = form
   const { client_id: client = '', node } = useBackup(backup).data ?? {}
   const nodes = useDestinations(client, node)
   const hasOrigin = useOriginalPaths(backup, paths)?.length !== 0 // the output of a command has none
-  const origin = form.values.origin && hasOrigin
+  const origin = chosen.origin && hasOrigin
   const defaultNode = origin ? undefined : nodes.find(({ home, disabled }) => home && !disabled)
-  const options = { ...form.values, ...risky, origin, node: form.values.node || (defaultNode?.value ?? '') }
+  const options = { ...chosen, origin, node: chosen.node || (defaultNode?.value ?? '') }
   const { busy, problem, send } = useSend()
   const ready = isComplete(options)
   const exact = options.overwrite === 'exact'
@@ -175,7 +170,6 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
     send(async () => {
       const body = restoreBody(paths, options, dry)
       const job = await unwrap(api.POST('/v1/backups/{backup}/restore', { params: { path: { backup } }, body }))
-      if (!dry) form.forget() // after a dry run, the user comes back to this form
       onStarted(job.id, dry)
     })
   const submit = () => startRestore(exact)
@@ -231,11 +225,7 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
         summary={rule && `${rule.label}. ${rule.note}${options.noUndo && replacesFiles(options) ? ' No undo.' : ''}`}
         hasError={readersError !== undefined}
       >
-        <Radio.Group
-          label="Existing files"
-          value={options.overwrite}
-          onChange={(overwrite) => onRisky({ ...risky, overwrite })}
-        >
+        <Radio.Group label="Existing files" value={options.overwrite} onChange={(overwrite) => set({ overwrite })}>
           <div className="choices choices-tight">
             {overwriteRules.map(({ value, label, note }) => (
               <Radio key={value} value={value} label={label} description={note || undefined} />
@@ -247,7 +237,7 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
             label="Store the replaced and removed files first"
             description="They go to the bin, so that you can undo the restore."
             checked={!options.noUndo}
-            onChange={(e) => onRisky({ ...risky, noUndo: !e.currentTarget.checked })}
+            onChange={(e) => set({ noUndo: !e.currentTarget.checked })}
           />
         )}
         <Checkbox
@@ -274,13 +264,7 @@ function Form({ backup, paths, download, onClose, onStarted, risky, onRisky }: F
             Download
           </Button>
         )}
-        <Button
-          variant="default"
-          onClick={() => {
-            form.forget()
-            onClose()
-          }}
-        >
+        <Button variant="default" onClick={onClose}>
           Cancel
         </Button>
         {!exact && (

@@ -19,20 +19,16 @@ export interface RestoreOptions {
   noUndo: boolean
 }
 
-/** The choices that destroy files. They end with their dialog, so that none is left over for a later restore. */
-export type RiskyOptions = Pick<RestoreOptions, 'overwrite' | 'noUndo'>
-
-export const safeOptions: RiskyOptions = { overwrite: 'never', noUndo: false }
-
 export const defaultOptions: RestoreOptions = {
   origin: true,
   node: '',
   target: '',
-  ...safeOptions,
+  overwrite: 'never',
   byName: false,
   readers: '',
   exclude: '',
   checkRoom: true,
+  noUndo: false,
 }
 
 export const overwriteRules = [
@@ -44,7 +40,7 @@ export const overwriteRules = [
 ]
 
 /** Whether the restore may replace or remove files. */
-export function replacesFiles({ overwrite }: RiskyOptions): boolean {
+export function replacesFiles({ overwrite }: Pick<RestoreOptions, 'overwrite'>): boolean {
   return ['if-newer', 'always', 'exact'].includes(overwrite)
 }
 
