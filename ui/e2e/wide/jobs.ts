@@ -96,7 +96,7 @@ export async function jobs(report: Report, window: Window, grid: Grid, dir: stri
     await rights.fill('data:read')
     await page.locator('[role=option][data-combobox-selected]').waitFor()
     await rights.press('Enter')
-    await page.getByLabel('Description').click()
+    await page.getByLabel('Description', { exact: true }).click()
     await window.picture('token-rights')
     await send.click()
     await page.getByText('It has only the rights data:read.').waitFor()

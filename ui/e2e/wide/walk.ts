@@ -8,6 +8,11 @@ export async function follow(page: Page, { path, steps }: Way): Promise<boolean>
   await setMode(page, 'hold')
   await visit(page, path)
 
+  // Newer rows may have pushed this one out of the list.
+  const [first] = steps
+  const isOutOfSight = first && 'row' in first && (await page.locator(`[data-id="${first.row}"]`).count()) === 0
+  if (isOutOfSight) await visit(page, `${path}${path.includes('?') ? '&' : '?'}q=${first.row}`)
+
   for (const step of steps) {
     if (!('send' in step)) {
       if (await take(page, step)) continue
