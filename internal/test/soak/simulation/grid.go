@@ -217,6 +217,11 @@ func (s *Simulation) backUpAll() error {
 	tasks, err := list[named](s, "tasks")
 	for _, t := range tasks {
 		_, failure := s.run("backups", "backups", object{"task": t.ID})
+		if failure != nil && strings.Contains(failure.Error(), "is running already") { // its schedule came first
+			s.settle()
+			_, failure = s.run("backups", "backups", object{"task": t.ID})
+		}
+
 		err = errors.Join(err, failure)
 	}
 
