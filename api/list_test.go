@@ -23,7 +23,7 @@ func TestFilters(t *testing.T) {
 		"/v1/users?enabled=false":                           "u-bob",
 		"/v1/users?enabled=true&group=Operators":            "u-ada",
 		"/v1/users?q=LOVE":                                  "u-ada",
-		"/v1/users?q=u-bob":                                  "u-bob",
+		"/v1/users?q=u-bob":                                 "u-bob",
 		"/v1/users?q=auditors":                              "u-bob",
 		"/v1/users?origin=cluster&q=a&sort=-name":           "u-bob u-admin u-ada",
 		"/v1/backups?status=running":                        "b2",

@@ -51,7 +51,7 @@ try {
   await createFixtures(grid, dir)
   await allParts()
 } catch (error) {
-  await report.check('the wide tests ran to the end', () => Promise.reject(error))
+  await report.check('the wide tests ran to the end', () => Promise.reject(new Error((error as Error).stack)))
 } finally {
   await browser.close()
   await dev.stop()

@@ -29,7 +29,7 @@ export async function logIn(browser: Browser, url: string, user: Login): Promise
 /** Opens a page anew, without a reload. */
 export async function visit(page: Page, path: string) {
   await page.evaluate(() => history.pushState(history.state, '', '/manual/none'))
-  await page.locator('main .empty, main .page').first().waitFor()
+  await page.getByText('The manual has no such page').waitFor()
   await page.waitForFunction(() => !document.querySelector('[role=dialog], form[name], .grid'))
   await dismissMessages(page)
   await page.evaluate((to) => {

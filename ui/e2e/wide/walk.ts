@@ -49,7 +49,10 @@ export async function walk(page: Page, path: string, onPlace: (way: Way) => Prom
   const ways: Way[] = [{ path, steps: [] }]
 
   for (const way of ways) {
-    if (!(await follow(page, way))) continue
+    const exists = await follow(page, way).catch((error: Error) => {
+      throw new Error(`on the way ${JSON.stringify(way)}: ${error.stack}`)
+    })
+    if (!exists) continue
 
     const hasSent = (await changesOf(page)).length > 0
     const opensForm = way.steps.length > 0 && (await formsOf(page)).length > 0 && 'button' in way.steps.at(-1)!
