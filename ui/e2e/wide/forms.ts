@@ -1,6 +1,6 @@
 import type { Locator, Page } from 'playwright-core'
 import type { Grid } from '../grid.mjs'
-import { expect } from '../lib.mjs'
+import { expect, type Window } from '../lib.mjs'
 import type { Report } from '../report.mjs'
 import { fill, known, submitButton } from './fill.ts'
 import { resetFixtures } from './fixtures.ts'
@@ -13,17 +13,30 @@ import { follow, walk } from './walk.ts'
 export class Forms {
   private readonly ways = new Map<string, Way[]>()
   private readonly report: Report
+  private readonly window: Window
   private readonly page: Page
   private readonly grid: Grid
 
-  constructor(report: Report, page: Page, grid: Grid) {
+  constructor(report: Report, window: Window, grid: Grid) {
     this.report = report
-    this.page = page
+    this.window = window
+    this.page = window.page
     this.grid = grid
   }
 
   async find() {
-    for (const path of await pagesOf(this.page)) await walk(this.page, path, (way) => this.note(way))
+    for (const path of await pagesOf(this.page)) {
+      await this.refreshLogin(path)
+      await walk(this.page, path, (way) => this.note(way))
+    }
+  }
+
+  /** Second factors can be changed only shortly after a login. */
+  private async refreshLogin(path: string) {
+    if (path !== '/logins') return
+
+    await this.window.context.clearCookies()
+    await this.window.login({ name: 'walker', password: known.password })
   }
 
   /** Sending a form may add another. BCM_FORMS limits a run to some of them, as in "task,group". */
@@ -42,6 +55,7 @@ export class Forms {
 
   async sendEachTwice() {
     for (const name of this.names()) {
+      await this.refreshLogin(this.ways.get(name)![0]!.path)
       await this.report.check(
         `the form ${name} refuses invalid text, and says what became of two changes`,
         async () => {
@@ -68,6 +82,7 @@ export class Forms {
   async sendWithApprovals() {
     let waiting = 0
     for (const name of this.names()) {
+      await this.refreshLogin(this.ways.get(name)![0]!.path)
       await this.report.check(`the form ${name} says whether its change waits for approval`, async () => {
         await resetFixtures(this.grid, name)
         if (await this.send(name, await this.open(name), 'roughly')) waiting++

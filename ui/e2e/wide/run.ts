@@ -68,7 +68,7 @@ async function allParts() {
   if (runs('roles')) await roles(report, browser, grid)
 
   const window = await logIn(browser, grid.managers[0].url, { name: 'walker', password: known.password })
-  const forms = new Forms(report, window.page, grid)
+  const forms = new Forms(report, window, grid)
   const bulk = new BulkActions(report, window.page, grid)
 
   if (runs('forms')) await forms.find()
