@@ -39,12 +39,6 @@ export class Forms {
     await this.window.login({ name: 'walker', password: known.password })
   }
 
-  /** Sending a form may add another. BCM_FORMS limits a run to some of them, as in "task,group". */
-  private *names() {
-    const chosen = process.env.BCM_FORMS?.split(',')
-    for (const name of this.ways.keys()) if (!chosen || chosen.includes(name)) yield name
-  }
-
   private async note(way: Way) {
     for (const name of await formsOf(this.page)) {
       // Most confirmations would take the grid apart. The bulk actions send others.
@@ -54,7 +48,7 @@ export class Forms {
   }
 
   async sendEachTwice() {
-    for (const name of this.names()) {
+    for (const name of this.ways.keys()) {
       await this.refreshLogin(this.ways.get(name)![0]!.path)
       await this.report.check(
         `the form ${name} refuses invalid text, and says what became of two changes`,
@@ -81,7 +75,7 @@ export class Forms {
 
   async sendWithApprovals() {
     let waiting = 0
-    for (const name of this.names()) {
+    for (const name of this.ways.keys()) {
       await this.refreshLogin(this.ways.get(name)![0]!.path)
       await this.report.check(`the form ${name} says whether its change waits for approval`, async () => {
         await resetFixtures(this.grid, name)
