@@ -394,9 +394,6 @@ func (g *testGrid) sameObjects(before []map[string]any, path string, changing ..
 		for _, field := range append(changing, "seen_at", "stale", "index", "updated_at") {
 			delete(was, field)
 		}
-		if was["restore_tested_at"] == nil { // the first drill may be due
-			delete(was, "restore_tested_at")
-		}
 
 		id := fmt.Sprint(was["id"])
 		g.eventually(id+" is as before", func() error {
@@ -410,7 +407,7 @@ func (g *testGrid) sameObjects(before []map[string]any, path string, changing ..
 
 			var errs []error
 			for field, value := range was {
-				if !reflect.DeepEqual(is[field], value) {
+				if !reflect.DeepEqual(is[field], value) && !isCheckedAgain(field, value, is[field]) {
 					errs = append(errs, fmt.Errorf("%s was %v and is %v", field, value, is[field]))
 				}
 			}
@@ -418,6 +415,14 @@ func (g *testGrid) sameObjects(before []map[string]any, path string, changing ..
 			return errors.Join(errs...)
 		})
 	}
+}
+
+// isCheckedAgain reports whether a drill or a verification has renewed a time. They become due as released data ages.
+func isCheckedAgain(field string, was, is any) bool {
+	before, _ := was.(string)
+	now, _ := is.(string)
+
+	return (field == "proved_at" || field == "restore_tested_at") && now > before
 }
 
 // newestOf returns the ID of the newest successful backup of a task.
