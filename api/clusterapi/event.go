@@ -109,7 +109,8 @@ func actorOf(e *fsm.Event) string {
 
 // isBy also takes the refused logins under a user's name.
 func isBy(e *fsm.Event, actor string) bool {
-	return actor == e.By || actor == actorOf(e) || e.Action == fsm.RefusedLoginAction && actor == "user:"+e.Object.Name
+	isRefusedLogin := e.Action == fsm.RefusedLoginAction && actor == "user:"+e.Object.Name
+	return actor == e.By || actor == actorOf(e) || isRefusedLogin
 }
 
 func hideCommandsInEvent(f *hiding.Filter, e *fsm.Event) bool {

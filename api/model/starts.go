@@ -30,7 +30,8 @@ func NextStart(v *fsm.View, t *fsm.Task, now time.Time) *time.Time {
 // StartsOf returns a function that says when a schedule first starts a task in a period, and how often.
 func StartsOf(s *fsm.Schedule, now, end time.Time) func(*fsm.Task) (first time.Time, runs int) {
 	slots, err := s.Slots()
-	if err != nil || !s.Enabled || s.Paused && s.PausedUntil == 0 {
+	isPausedIndefinitely := s.Paused && s.PausedUntil == 0
+	if err != nil || !s.Enabled || isPausedIndefinitely {
 		return func(*fsm.Task) (time.Time, int) { return time.Time{}, 0 }
 	}
 

@@ -124,10 +124,13 @@ func (c *Call) samePendingRequest(ask *machine.CreateApproval, cmd fsm.Command) 
 	deletion, isDeletion := cmd.(*command.DeleteBackup) // its body has the id of a new job each time
 
 	for a := range c.View.Approvals.All() {
-		hasSameEffect := bytes.Equal(a.Body, ask.Body) || isDeletion && a.Object.ID == deletion.ID
+		deletesSameBackup := isDeletion && a.Object.ID == deletion.ID
+		hasSameEffect := bytes.Equal(a.Body, ask.Body) || deletesSameBackup
 		same := a.By == "user:"+c.User.Name && a.Kind == ask.Kind && hasSameEffect
+
 		token, _ := c.View.Tokens.Get(a.Token)
-		isGrantable := a.Token == "" || token != nil && !token.Revoked
+		hasValidToken := token != nil && !token.Revoked
+		isGrantable := a.Token == "" || hasValidToken
 		if same && isGrantable && a.StatusAt(table.At(c.Now())) == fsm.ApprovalPending {
 			return a
 		}

@@ -27,7 +27,8 @@ func (t *store[R]) Matches(row R, q string) bool {
 const minIDPart = 8
 
 func matchesID(id, q string) bool {
-	return q == "" || strings.EqualFold(id, q) || len(q) >= minIDPart && containsFold(id, q)
+	isLongPart := len(q) >= minIDPart && containsFold(id, q)
+	return q == "" || strings.EqualFold(id, q) || isLongPart
 }
 
 func (t *store[R]) Search(q string) iter.Seq[R] {

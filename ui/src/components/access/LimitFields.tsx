@@ -32,7 +32,7 @@ export function limitSummary({ all_clients, clients, client_labels, download }: 
   return (all_clients === false ? chosen : 'All') + (download === false ? '; no downloads' : '')
 }
 
-/** Returns the name that means only this client in a limit. A bare name would include its namesakes on servers. */
+/** Returns a client's name with its origin. Without it, a limit includes the servers' clients of the same name. */
 export function limitName(client: { id: string; name: string; origin: string }): string {
   return `${isRemote(client) ? client.origin : clusterOrigin}/${client.name}`
 }
